@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Any
+
 import numpy as np
 
 from feitian_sim.hardware.flow_arrays import (
@@ -12,6 +14,7 @@ from feitian_sim.hardware.flow_arrays import (
     FIRST,
     FLOW,
     GROWING,
+    IS_MEMBER,
     LENGTH,
     LINK,
     NONE,
@@ -21,6 +24,7 @@ from feitian_sim.hardware.flow_arrays import (
     REMAINING,
     SINCE_NS,
     WAITS_AT,
+    WEIGHT,
     Floats,
     Ints,
     Net,
@@ -31,6 +35,8 @@ from feitian_sim.kernel import SECOND
 _FIRST_SLOTS = 64
 #: Room for the links of a path; all paths get more when one is longer.
 _FIRST_STRIDE = 8
+#: Up to so many flows, a loop finds those that are due sooner than numpy does.
+_FEW = 64
 
 
 class Slots:
@@ -45,7 +51,7 @@ class Slots:
         self._links: Ints = np.zeros((GROWING + 1, 0), dtype=np.int64)
         self._most: Floats = np.zeros(0)
         #: Rate limit of each flow when nothing blocks it, bytes per second.
-        self.own_cap: Floats = np.zeros(0)
+        self.own_cap: list[float] = []
         self._stride = _FIRST_STRIDE
         self._free: list[int] = []
         self.must_relist = False
@@ -74,9 +80,11 @@ class Slots:
             self._grow()
         slot = self._free.pop()
         self._write_path(slot, path)
-        self._ints[BOUND : PLACE + 1, slot] = (NONE, 0, now_ns, NEVER, NONE)
-        self._floats[: CAP + 1, slot] = (0.0, size_bytes, weight, cap)
-        self.own_cap[slot] = cap
+        ints, floats = self._int_rows, self._float_rows
+        ints[BOUND][slot] = ints[PLACE][slot] = NONE
+        ints[IS_MEMBER][slot], ints[SINCE_NS][slot], ints[FINISH_NS][slot] = 0, now_ns, NEVER
+        floats[RATE][slot], floats[REMAINING][slot], floats[WEIGHT][slot] = 0.0, size_bytes, weight
+        floats[CAP][slot] = self.own_cap[slot] = cap
         return slot
 
     def reroute(self, slot: int, path: tuple[int, ...]) -> None:
@@ -86,7 +94,7 @@ class Slots:
 
     def limit(self, slot: int, cap: float) -> None:
         """Set the flow's present rate limit: 0 while it is blocked."""
-        self._floats[CAP, slot] = cap
+        self._float_rows[CAP][slot] = cap
 
     def give_back(self, slot: int) -> None:
         """Free the slot: the flow has ended, and the solver knows."""
@@ -94,15 +102,15 @@ class Slots:
 
     def rate(self, slot: int) -> float:
         """Its present rate, bytes per second."""
-        return float(self._floats[RATE, slot])
+        return float(self.rates[slot])
 
     def place(self, slot: int) -> int:
         """Its position in the order in which the flows began, or NONE."""
-        return int(self._ints[PLACE, slot])
+        return int(self._int_rows[PLACE][slot])
 
     def put_in_place(self, slot: int, place: int) -> None:
         """Set the flow's position in that order."""
-        self._ints[PLACE, slot] = place
+        self._int_rows[PLACE][slot] = place
 
     def still(self, slots: Ints) -> list[int]:
         """The flows among ``slots`` that make no progress."""
@@ -111,6 +119,9 @@ class Slots:
 
     def due(self, slots: Ints, now_ns: int) -> list[int]:
         """The flows among ``slots`` that are finished by now; NONE is skipped."""
+        if len(slots) <= _FEW:
+            finish_ns = self._int_rows[FINISH_NS]
+            return [slot for slot in slots.tolist() if finish_ns[slot] <= now_ns and slot != NONE]
         # A gap reads the last column, whose flow may be due: hence the second condition.
         due: list[int] = slots[(self._ints[FINISH_NS, slots] <= now_ns) & (slots != NONE)].tolist()
         return due
@@ -121,36 +132,42 @@ class Slots:
 
     def delivered(self, slot: int, size_bytes: int, now_ns: int) -> int:
         """Whole bytes delivered by now; changes nothing."""
-        left = float(self._floats[REMAINING, slot])
-        elapsed_ns = now_ns - int(self._ints[SINCE_NS, slot])
+        left = float(self._float_rows[REMAINING][slot])
+        elapsed_ns = now_ns - self._int_rows[SINCE_NS][slot]
         if elapsed_ns:
-            left -= self.rate(slot) * (elapsed_ns / SECOND)
+            left -= self.rates[slot] * (elapsed_ns / SECOND)
         return size_bytes - max(0, min(size_bytes, round(left)))
 
     def finish_exactly(self, slot: int) -> None:
         """All bytes are delivered: drop the rest that rounding left."""
-        self._floats[REMAINING, slot] = 0.0
-        self._floats[RATE, slot] = 0.0
+        self._float_rows[REMAINING][slot] = self.rates[slot] = 0.0
 
     def set_back(self, slot: int, duration_ns: int) -> None:
         """Let a flow that moves stand still for some time: it ends so much later."""
-        if self._ints[FINISH_NS, slot] != NEVER:
-            self._floats[REMAINING, slot] += self._floats[RATE, slot] * (duration_ns / SECOND)
-            self._ints[FINISH_NS, slot] += duration_ns
+        finish_ns = self._int_rows[FINISH_NS]
+        if finish_ns[slot] != NEVER:
+            self._float_rows[REMAINING][slot] += self.rates[slot] * (duration_ns / SECOND)
+            finish_ns[slot] += duration_ns
 
     def _write_path(self, slot: int, path: tuple[int, ...]) -> None:
         if len(path) > self._stride:
             self._widen(2 * len(path))
-        first = slot * self._stride
-        self._ints[LENGTH, slot] = len(path)
-        self._crossings[LINK, first : first + len(path)] = path
+        self._int_rows[LENGTH][slot] = len(path)
+        links = self._crossed_links
+        for step, link in enumerate(path, slot * self._stride):
+            links[step] = link
 
     def _grow(self) -> None:
         old = self._ints.shape[1]
         new = max(_FIRST_SLOTS, 2 * old)
         self._ints = np.concatenate([self._ints, np.zeros((PLACE + 1, new - old), dtype=np.int64)], axis=1)
         self._floats = np.concatenate([self._floats, np.zeros((BEFORE + 1, new - old))], axis=1)
-        self.own_cap = np.concatenate([self.own_cap, np.zeros(new - old)])
+        # Single numbers are read and written through memory views, at a third of numpy's cost.
+        self._int_rows: list[Any] = [row.data for row in self._ints]
+        self._float_rows: list[Any] = [row.data for row in self._floats]
+        #: Present rate of each flow, bytes per second.
+        self.rates = self._float_rows[RATE]
+        self.own_cap += [0.0] * (new - old)
         self._free.extend(range(new - 1, old - 1, -1))
         crossings = self._crossings if old else None
         self._lay_out()
@@ -172,4 +189,5 @@ class Slots:
         self._ints[FIRST] = np.arange(flows) * stride
         self._crossings: Ints = np.full((FLOW + 1, flows * stride), NONE, dtype=np.int64)
         self._crossings[FLOW] = np.repeat(np.arange(flows), stride)
+        self._crossed_links = self._crossings[LINK].data
         self._net = None

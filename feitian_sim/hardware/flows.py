@@ -14,8 +14,9 @@ after ``stall_timeout``.
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable, Iterable
-from typing import Any, Protocol
+from typing import Any, Protocol, get_args
 
 import numpy as np
 import numpy.typing as npt
@@ -31,6 +32,7 @@ from feitian_sim.kernel import LATE, Owner, Simulation, Timer
 
 #: What bulk transfers have done on links: the bytes carried, and the energy that these took, in femtojoules.
 Carried = tuple[int, int]
+_Sums = defaultdict[str, list[int]]
 
 
 class Flow:
@@ -147,6 +149,8 @@ class FlowEngine:
         self.sim = sim
         self._links = links
         self._sharing = sharing
+        #: Weight of a transfer by its class.
+        self.weights = {name: sharing.weight(name) if sharing else 1.0 for name in get_args(TrafficClass)}
         #: Links on which small requests may meet bulk transfers, each from its first flow on.
         self.shared: dict[int, SharedLink] = {}
         #: Number of solves so far: the rates are the same until the next.
@@ -160,7 +164,8 @@ class FlowEngine:
         self._solving = False
         self._later: Timer | None = None
         self._stalled: dict[int, Flow] = {}
-        self._carried: dict[str, Carried] = {}
+        # Bytes that flows have carried until they ended, and their energy, by class of link.
+        self._carried: _Sums = defaultdict(lambda: [0, 0])
         #: Told of every flow at its begin and at its end, where accounts are kept.
         self.accounting: Accounting | None = None
         self._slots = Slots()
@@ -197,8 +202,7 @@ class FlowEngine:
         # Suppressed while a dying process is closed, which sends nothing any more.
         if self.sim.is_suppressed or (owner is not None and not owner.alive):
             return flow
-        if self._sharing is not None:
-            weight *= self._sharing.weight(traffic_class)
+        weight *= self.weights[traffic_class]
         flow.slot = self._slots.take(path, float(size_bytes), weight, cap_bytes_per_s, self.sim.now)
         self._flows[flow.slot] = flow
         self._share(flow, traffic_class)
@@ -224,7 +228,7 @@ class FlowEngine:
     def recheck(self, blocked: Callable[[tuple[Any, ...]], bool], path_now: Callable[[Flow], tuple[int, ...]]) -> None:
         """Update which flows can progress and on which path, after a change of which machines reach each other."""
         for slot, flow in self._flows.items():
-            self._slots.limit(slot, 0.0 if blocked(flow.machines) else float(self._slots.own_cap[slot]))
+            self._slots.limit(slot, 0.0 if blocked(flow.machines) else self._slots.own_cap[slot])
             path = path_now(flow)
             if path != flow.path:
                 flow.path = path
@@ -277,10 +281,10 @@ class FlowEngine:
 
     def carried(self) -> dict[str, Carried]:
         """Bytes carried so far by each class of link, and their energy; reading changes nothing."""
-        carried = dict(self._carried)
+        carried: _Sums = defaultdict(lambda: [0, 0], {name: list(sums) for name, sums in self._carried.items()})
         for flow in self._flows.values():
             self._count(carried, flow)
-        return carried
+        return {name: (sent, used) for name, (sent, used) in carried.items()}
 
     def link_rates(self) -> dict[int, float]:
         """The present rates of all flows on each link, added up in the order of the flows."""
@@ -295,9 +299,9 @@ class FlowEngine:
         """Present rate of the flow in a slot, bytes per second."""
         return self._slots.rate(slot)
 
-    def capacity_of(self, link: int) -> float:
-        """Present capacity of a link, bytes per second."""
-        return float(self._links.capacity[link])
+    def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
+        """The present rates of these flows together, and the present capacity of a link; bytes per second."""
+        return sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
         """Let flows stand still for some time; if one of them was due before the next solve, it is solved once more."""
@@ -321,13 +325,13 @@ class FlowEngine:
         """Bytes that an active flow has carried until now; reading changes nothing."""
         return self._slots.delivered(flow.slot, flow.size_bytes, self.sim.now)
 
-    def _count(self, carried: dict[str, Carried], flow: Flow) -> None:
+    def _count(self, carried: _Sums, flow: Flow) -> None:
         sent = self.carried_by(flow)
         classes, energy = self._links.classes, self._links.byte_femtojoules
         for link in flow.path:
-            link_class = classes[link]
-            sent_before, used_before = carried.get(link_class, (0, 0))
-            carried[link_class] = (sent_before + sent, used_before + sent * energy[link])
+            sums = carried[classes[link]]
+            sums[0] += sent
+            sums[1] += sent * energy[link]
 
     def _await(self, flow: Flow, through_ns: int) -> None:
         """Let a flow take part from that instant on; the event for the solve is the only one that this costs."""

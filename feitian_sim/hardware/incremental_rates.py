@@ -11,6 +11,9 @@ while it is solved, each at most once:
 Links become full in the order of their shares, and whoever joins had more than the share reached by then. So it had to
 grow until now in any case, and nothing is ever solved again.
 
+Most flows of a lightly used cluster are alone: no other flow crosses a link that could limit them. When such a flow
+begins or ends, nothing is solved.
+
 The result agrees with a full solve to rounding (a relative difference below 1e-9 of a share counts as none).
 """
 
@@ -77,17 +80,26 @@ def update(
     finish time, and how many flows have none because they stand still.
     """
     flows = _close_up(net, order)
+    # The first solve of few flows is a whole one, which removes the rounding of regions.
+    alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(begun) + len(ended))
     if relist:
         _relist(net, order[:flows])
     else:
         for flow in ended:
-            _leave_lists(net, flow)
+            alone &= _leave_lists(net, flow)
         for flow in begun:
-            _enter_lists(net, flow)
+            alone &= _enter_lists(net, flow)
     whole = whole or relist or flows < _FEW_FLOWS
     region = ints(flows)
     size = 0
-    if not whole:
+    if alone:
+        _judge_links(net, ended)
+        _judge_links(net, begun)
+        for flow in begun:
+            _run_alone(net, flow)
+            region[size] = flow
+            size += 1
+    elif not whole:
         size = _solve_region(net, begun, ended, region)
     else:
         _judge_links(net, begun)
@@ -104,6 +116,21 @@ def update(
         earliest = min(earliest, finish_ns)
         still += finish_ns == NEVER
     return flows, earliest, still
+
+
+def _run_alone(net: Net, flow: int) -> None:
+    """Give a new flow the rate of its slowest link, or its cap; rounded as a solve would."""
+    first, weight = net.flow_ints[FIRST, flow], net.flow_floats[WEIGHT, flow]
+    bound, least = NONE, inf
+    for step in range(first, first + net.flow_ints[LENGTH, flow]):
+        link = net.crossings[LINK, step]
+        if not net.link_ints[IS_FREE, link] and net.capacity[link] / weight < least:
+            bound, least = link, net.capacity[link] / weight
+    cap = net.flow_floats[CAP, flow]
+    is_capped = cap / weight <= least
+    net.flow_floats[BEFORE, flow] = 0.0
+    net.flow_floats[RATE, flow] = cap if is_capped else weight * least
+    net.flow_ints[BOUND, flow] = NONE if is_capped else bound
 
 
 def _solve_region(net: Net, begun: Ints, ended: Ints, region: Ints) -> int:
@@ -312,14 +339,15 @@ def _judge_links(net: Net, flows: Ints) -> None:
             link_ints[IS_FREE, link] = most[link] < _FREE_BELOW * capacity[link]
 
 
-def _enter_lists(net: Net, flow: int) -> None:
-    """Put a flow's crossings at the end of the lists of their links."""
-    crossings, link_ints, most_on = net.crossings, net.link_ints, net.most
+def _enter_lists(net: Net, flow: int) -> bool:
+    """Put a flow's crossings at the end of the lists of their links; returns whether it is alone."""
+    crossings, link_ints, most_on, capacity = net.crossings, net.link_ints, net.most, net.capacity
     first, end = net.flow_ints[FIRST, flow], net.flow_ints[FIRST, flow] + net.flow_ints[LENGTH, flow]
     most = net.flow_floats[CAP, flow]
     for step in range(first, end):
-        most = min(most, net.capacity[crossings[LINK, step]])
+        most = min(most, capacity[crossings[LINK, step]])
     net.flow_floats[MOST, flow] = most
+    alone = True
     for step in range(first, end):
         link = crossings[LINK, step]
         most_on[link] += most
@@ -330,17 +358,22 @@ def _enter_lists(net: Net, flow: int) -> None:
             link_ints[HEAD, link] = step
         else:
             crossings[NEXT, last] = step
+            alone &= most_on[link] < _FREE_BELOW * capacity[link]
         link_ints[TAIL, link] = step
+    return alone
 
 
-def _leave_lists(net: Net, flow: int) -> None:
-    """Take a flow's crossings out of the lists of their links."""
+def _leave_lists(net: Net, flow: int) -> bool:
+    """Take a flow's crossings out of the lists of their links; returns whether it was alone."""
     crossings, link_ints = net.crossings, net.link_ints
     first, most = net.flow_ints[FIRST, flow], net.flow_floats[MOST, flow]
+    alone = True
     for step in range(first, first + net.flow_ints[LENGTH, flow]):
         link = crossings[LINK, step]
         net.most[link] -= most
         before, after = crossings[PREVIOUS, step], crossings[NEXT, step]
+        if (before != NONE or after != NONE) and not link_ints[IS_FREE, link]:
+            alone = False
         if before == NONE:
             link_ints[HEAD, link] = after
         else:
@@ -349,6 +382,7 @@ def _leave_lists(net: Net, flow: int) -> None:
             link_ints[TAIL, link] = before
         else:
             crossings[PREVIOUS, after] = before
+    return alone
 
 
 def _close_up(net: Net, order: Ints) -> int:

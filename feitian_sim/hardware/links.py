@@ -119,7 +119,7 @@ class Links:
 
     def way_ns(self, path: tuple[int, ...]) -> int:
         """Propagation latency over these links, one after the other, without faults."""
-        return sum([self._latency_ns[link] for link in path])
+        return sum(map(self._latency_ns.__getitem__, path))
 
     def added_ns(self, path: tuple[int, ...]) -> int:
         """The delay that faults add to these links."""

@@ -343,12 +343,18 @@ class Network:
 
     def _way(self, stops: Sequence[Station], number: int) -> tuple[int, ...]:
         """The links from stop to stop for the flow of that number."""
-        pairs = pairwise(stops)
-        return tuple(link for one, other in pairs for link in self.topology.route(one.index, other.index, number))
+        way: tuple[int, ...] = ()
+        for one, other in pairwise(stops):
+            way += self.topology.route(one.index, other.index, number)
+        return way
 
     def _all_connected(self, stops: Sequence[Station]) -> bool:
-        pairs = pairwise(stops)
-        return all(stop.up for stop in stops) and all(self._moves(one, other) for one, other in pairs)
+        for stop in stops:
+            if not stop.up:
+                return False
+        if not self._partitions and not self.links.any_degraded:
+            return True
+        return all(self._moves(one, other) for one, other in pairwise(stops))
 
     def _moves(self, one: Station, other: Station) -> bool:
         return self._both_ways(one, other) and not self.clogged(one, other)

@@ -24,6 +24,8 @@ _BEFORE_COMPILING, _BEFORE_LOADING = 250_000, 30_000
 
 Update = Callable[[Net, Ints, Any, Any, bool, bool, int], tuple[int, int, int]]
 _spent = 0
+# The network that was solved last in the plain form, and its memory views.
+_viewed: tuple[Net, Net] | None = None
 
 
 def update(
@@ -67,8 +69,11 @@ def plain(
 
     It reads memory views, whose elements are Python's own numbers, which are faster than numpy's.
     """
+    global _viewed
     view: Any = memoryview
-    return incremental_rates.update(Net(*map(view, net)), view(order), begun, ended, whole, relist, now_ns)  # type: ignore[arg-type]
+    if _viewed is None or _viewed[0] is not net:
+        _viewed = net, Net(*map(view, net))
+    return incremental_rates.update(_viewed[1], view(order), begun, ended, whole, relist, now_ns)  # type: ignore[arg-type]
 
 
 @cache

@@ -93,7 +93,7 @@ class SharedLink:
     """A disk's or a card's link that small requests share with bulk transfers."""
 
     __slots__ = (
-        "_anchor_ns", "_config", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_owed_ns", "_piece_bytes",
+        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_owed_ns", "_piece_bytes",
         "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns", "_use", "_weight", "flows",
     )  # fmt: skip
 
@@ -101,7 +101,6 @@ class SharedLink:
         self._engine = engine
         self._link = link
         self._piece_bytes = piece_bytes
-        self._config = config
         self._has_classes = config.classes
         self._online = config.weight("online")
         #: Classes of the bulk transfers on the link, by slot. While there is none, small requests need not ask.
@@ -129,7 +128,9 @@ class SharedLink:
 
     def bulk_ns(self, at_ns: int) -> int:
         """Time that was left to bulk transfers until then; small requests pass it to :meth:`wait_ns`."""
-        return at_ns - self._served_ns + min(max(self._until_ns - at_ns, 0), self._last_ns)
+        if self._until_ns <= at_ns:
+            return at_ns - self._served_ns
+        return at_ns - self._served_ns + min(self._until_ns - at_ns, self._last_ns)
 
     def wait_ns(self, bulk_ns: int, begin_ns: int, service_ns: int) -> int:
         """The time for which a small request waits for pieces when its turn has come, at ``begin_ns``.
@@ -170,10 +171,10 @@ class SharedLink:
     def _look(self) -> None:
         engine = self._engine
         self._solves = engine.solves
-        capacity = engine.capacity_of(self._link)
-        self._use = min(1.0, sum(map(engine.rate_of, self.flows)) / capacity) if capacity else 0.0
+        rate, capacity = engine.load_of(self._link, self.flows)
+        self._use = min(1.0, rate / capacity) if capacity else 0.0
         if self._use:
-            self._weight = sum(map(self._config.weight, dict.fromkeys(self.flows.values())))
+            self._weight = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values())))
             self._piece_ns = max(1, int(self._piece_bytes / capacity * SECOND))
 
     def _take(self) -> None:

@@ -7,7 +7,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.hardware import rates
+from feitian_sim.hardware import incremental_rates, rates
 from feitian_sim.hardware.flow_arrays import NONE, Ints, Net
 from feitian_sim.hardware.flow_slots import Slots
 from tests.hardware.test_max_min import brute_force
@@ -111,3 +111,23 @@ def test_the_compiled_form_gives_the_same_bits():
         compiled.update(begun, ended, whole=False)
         for ours, theirs in zip(plain.slots.net(capacity), compiled.slots.net(capacity), strict=True):
             assert ours.tobytes() == theirs.tobytes()
+
+
+def test_flows_that_are_alone_get_the_bits_of_a_whole_solve(monkeypatch: pytest.MonkeyPatch):
+    alone: list[int] = []
+    run_alone = incremental_rates._run_alone
+    monkeypatch.setattr(incremental_rates, "_run_alone", lambda net, flow: (alone.append(flow), run_alone(net, flow)))
+    draws = np.random.default_rng(5)
+    capacity = draws.choice([1.25e9, 3e9, 1e8 / 3, 0.0], LINKS, p=[0.4, 0.3, 0.28, 0.02])
+    quick, whole = Book(capacity), Book(capacity)
+    for _ in range(600):
+        ended = [slot for slot in quick.order if draws.random() < 0.2]
+        begun = []
+        for _ in range(draws.integers(0, 3)):
+            what = (path(draws), float(draws.choice([1.0, 3.0, 0.7])), float(draws.choice([np.inf, 2e8 / 7, 1e8 / 3])))
+            begun.append(quick.begin(*what))
+            whole.begin(*what)
+        quick.update(begun, ended, whole=False)
+        whole.update(begun, ended, whole=True)
+        assert [quick.slots.rate(slot) for slot in quick.order] == [whole.slots.rate(slot) for slot in whole.order]
+    assert 100 < len(alone) < 550
