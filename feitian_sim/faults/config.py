@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from pydantic import Field
-
 from feitian_sim.faults import (
     clocks,
     connections,
@@ -20,6 +18,7 @@ from feitian_sim.faults import (
     power,
     processes,
 )
+from feitian_sim.kernel.deferred import Deferred
 
 #: Any fault of a scenario: one line for each kind.
 FaultConfig = Annotated[
@@ -72,5 +71,5 @@ FaultConfig = Annotated[
     | clocks.ClockDrift
     | clocks.ClockStrobe
     | clocks.ClockFreeze,
-    Field(discriminator="kind"),
+    Deferred(),
 ]

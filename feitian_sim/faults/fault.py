@@ -5,7 +5,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Literal
 
-from pydantic import BeforeValidator, ConfigDict, Field, PlainSerializer, model_validator
+from pydantic import BeforeValidator, Field, PlainSerializer, model_validator
 
 from feitian_sim.faults.severity import Between
 from feitian_sim.faults.targets import select
@@ -81,9 +81,6 @@ class Fault(StrictModel):
 
     A new kind is a subclass with ``kind``, its own fields and ``begin``, and a line in :data:`.config.FaultConfig`.
     """
-
-    # The scenario's model builds all kinds together; building each by itself as well would slow every start down.
-    model_config = ConfigDict(defer_build=True)
 
     #: The kind of part that a strike hits; ``begin`` is given the name of one.
     unit: ClassVar[Unit]

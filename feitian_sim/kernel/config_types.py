@@ -20,7 +20,8 @@ Policy = TypeVar("Policy", bound=BaseModel)
 class StrictModel(BaseModel):
     """Base class of the parts of a scenario: immutable, with documented fields; unknown keys are refused."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, validate_default=True, use_attribute_docstrings=False)
+    # A validator is built when it is first used: most models are only read as a part of the scenario, or not at all.
+    model_config = ConfigDict(extra="forbid", frozen=True, validate_default=True, defer_build=True)
 
 
 def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:

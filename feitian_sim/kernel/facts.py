@@ -10,10 +10,9 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import fields
 from hashlib import blake2b
-from operator import attrgetter
 from typing import Any, ClassVar, TypeVar, dataclass_transform
 
-from feitian_sim.kernel.record import record
+from feitian_sim.kernel.record import record, values_reader
 
 _SEPARATOR = "\x1f"
 
@@ -59,20 +58,11 @@ def fact(
         built.due_to = due_to
         built.is_root = is_root
         built.field_names = names
-        built.values = staticmethod(_reader(names))
+        built.values = staticmethod(values_reader(names))
         built.line = staticmethod(_writer(kind, names))
         return built
 
     return declare
-
-
-def _reader(names: tuple[str, ...]) -> Callable[[Any], tuple[Any, ...]]:
-    if not names:
-        return lambda _: ()
-    if len(names) == 1:
-        single = attrgetter(names[0])
-        return lambda item: (single(item),)
-    return attrgetter(*names)
 
 
 def _writer(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:

@@ -3,13 +3,17 @@
 Python's own frozen data classes set each field through ``object.__setattr__``, which costs several times a plain
 assignment. Here the fields are assigned to an object of a mutable twin class of the same layout, whose class is then
 changed to the frozen one.
+
+Python also compiles six methods for each data class, which took a quarter of the time of all imports. Here one is
+compiled, when the first record of its class is made.
 """
 
 from __future__ import annotations
 
-from dataclasses import MISSING, dataclass, fields
+from collections.abc import Callable, Sequence
+from dataclasses import MISSING, FrozenInstanceError, dataclass, fields
 from operator import attrgetter
-from typing import Any, TypeVar, dataclass_transform
+from typing import Any, NoReturn, TypeVar, dataclass_transform
 
 C = TypeVar("C")
 
@@ -17,24 +21,57 @@ C = TypeVar("C")
 @dataclass_transform(frozen_default=True)
 def record(cls: type[C]) -> type[C]:
     """Turn a class of annotated fields into a frozen, slotted data class. Defaults are values, never factories."""
-    built: Any = dataclass(frozen=True, slots=True)(cls)
-    own = tuple(field.name for field in fields(built))
+    built: Any = dataclass(init=False, repr=False, eq=False, slots=True)(cls)
     assert not hasattr(built, "__post_init__"), f"{cls.__name__} is made in one step"
-    if own:
-        twin = type(cls.__name__, built.__bases__, {"__slots__": built.__slots__})
-        built.__new__ = _maker(built, twin)
-        del built.__init__
-        built.__reduce__ = _reducer(built, own)
+    for field in fields(built):
+        assert field.default_factory is MISSING, f"{cls.__name__}.{field.name} has a default that is made anew"
+    for name, method in _methods(built).items():
+        if name not in vars(built):
+            setattr(built, name, method)
     made: type[C] = built
     return made
 
 
-def _maker(built: Any, twin: type) -> Any:
+def values_reader(names: Sequence[str]) -> Callable[[Any], tuple[Any, ...]]:
+    """The function that reads these attributes of an object, as a tuple."""
+    if not names:
+        return lambda _: ()
+    if len(names) == 1:
+        single = attrgetter(names[0])
+        return lambda item: (single(item),)
+    return attrgetter(*names)
+
+
+def _methods(built: Any) -> dict[str, Any]:
+    """The methods of a frozen data class, by name."""
+    own = fields(built)
+    values = values_reader([field.name for field in own])
+    compared = values_reader([field.name for field in own if field.compare])
+
+    def first(cls: type, /, *given: Any, **named: Any) -> Any:
+        built.__new__ = _maker(built)
+        return built.__new__(cls, *given, **named)
+
+    def equal(self: Any, other: Any) -> Any:
+        return compared(self) == compared(other) if other.__class__ is self.__class__ else NotImplemented
+
+    return {
+        **({"__new__": staticmethod(first)} if own else {}),
+        "__eq__": equal,
+        "__hash__": lambda self: hash(compared(self)),
+        "__reduce__": lambda self: (built, values(self)),
+        "__repr__": _text,
+        "__setattr__": _refuse,
+        "__delattr__": _refuse,
+    }
+
+
+def _maker(built: Any) -> Any:
     """A ``__new__`` with the fields as parameters, generated as data classes generate their ``__init__``."""
+    twin = type(built.__name__, built.__bases__, {"__slots__": built.__slots__})
     names: dict[str, Any] = {"_twin": twin, "_new": object.__new__}
     parameters, body = ["_cls"], ["    _self = _new(_twin)"]
     for field in fields(built):
-        assert field.default_factory is MISSING, f"{built.__name__}.{field.name} has a default that is made anew"
         has_default = field.default is not MISSING
         if has_default:
             names[f"_default_{field.name}"] = field.default
@@ -45,9 +82,10 @@ def _maker(built: Any, twin: type) -> Any:
     return names["__new__"]
 
 
-def _reducer(built: Any, own: tuple[str, ...]) -> Any:
-    """The ``__reduce__`` of a record: copies and pickles are made from the values of the fields."""
-    read = attrgetter(*own)
-    if len(own) == 1:
-        return lambda self: (built, (read(self),))
-    return lambda self: (built, read(self))
+def _text(self: Any) -> str:
+    shown = ", ".join(f"{field.name}={getattr(self, field.name)!r}" for field in fields(self) if field.repr)
+    return f"{type(self).__qualname__}({shown})"
+
+
+def _refuse(self: Any, name: str, *_: Any) -> NoReturn:
+    raise FrozenInstanceError(f"cannot change {name!r}: {type(self).__name__} is frozen")

@@ -7,7 +7,7 @@ the platform's own subsystems, so that they have types; :func:`scenario_model` a
 from __future__ import annotations
 
 from functools import cache
-from typing import Any, ClassVar, Literal
+from typing import Annotated, Any, ClassVar, Literal
 
 from pydantic import Field, create_model, field_validator
 
@@ -21,6 +21,7 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.subsystem import FUXI
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import SECOND, Duration, StrictModel
+from feitian_sim.kernel.deferred import Deferred
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.nuwa.config import NuwaConfig
 from feitian_sim.operations.config import OperationConfig
@@ -84,27 +85,27 @@ class Scenario(StrictModel):
     cluster: ClusterConfig = Field(description="The data centre: racks, machines, network, power.")
     kuafu: KuafuConfig = Field(default_factory=KuafuConfig, description="Calls between machines.")
     zhongkui: ZhongkuiConfig = Field(default_factory=ZhongkuiConfig, description=ZHONGKUI.description)
-    nuwa: NuwaConfig | None = Field(default=None, description=NUWA.description)
-    pangu: PanguConfig | None = Field(default=None, description=PANGU.description)
-    fuxi: FuxiConfig | None = Field(default=None, description=FUXI.description)
-    ots: OtsConfig | None = Field(default=None, description=OTS.description)
-    oss: OssConfig | None = Field(default=None, description=OSS.description)
-    ecs: EcsConfig | None = Field(default=None, description=ECS.description)
-    rds: RdsConfig | None = Field(default=None, description=RDS.description)
-    odps: OdpsConfig | None = Field(default=None, description=ODPS.description)
-    ace: AceConfig | None = Field(default=None, description=ACE.description)
-    shennong: ShennongConfig | None = Field(default=None, description=SHENNONG.description)
-    dayu: DayuConfig | None = Field(default=None, description=DAYU.description)
+    nuwa: Annotated[NuwaConfig | None, Deferred()] = Field(default=None, description=NUWA.description)
+    pangu: Annotated[PanguConfig | None, Deferred()] = Field(default=None, description=PANGU.description)
+    fuxi: Annotated[FuxiConfig | None, Deferred()] = Field(default=None, description=FUXI.description)
+    ots: Annotated[OtsConfig | None, Deferred()] = Field(default=None, description=OTS.description)
+    oss: Annotated[OssConfig | None, Deferred()] = Field(default=None, description=OSS.description)
+    ecs: Annotated[EcsConfig | None, Deferred()] = Field(default=None, description=ECS.description)
+    rds: Annotated[RdsConfig | None, Deferred()] = Field(default=None, description=RDS.description)
+    odps: Annotated[OdpsConfig | None, Deferred()] = Field(default=None, description=ODPS.description)
+    ace: Annotated[AceConfig | None, Deferred()] = Field(default=None, description=ACE.description)
+    shennong: Annotated[ShennongConfig | None, Deferred()] = Field(default=None, description=SHENNONG.description)
+    dayu: Annotated[DayuConfig | None, Deferred()] = Field(default=None, description=DAYU.description)
     load: tuple[LoadConfig, ...] = Field(default=(), description="What is asked of the platform.")
     faults: tuple[FaultConfig, ...] = Field(default=(), description="What goes wrong.")
     operations: tuple[OperationConfig, ...] = Field(
         default=(), description="What the operator does: machines are added, drained, decommissioned."
     )
-    check: CheckConfig | None = Field(
+    check: Annotated[CheckConfig | None, Deferred()] = Field(
         default=None,
         description="What must hold while it runs, and what `feitian check` draws. Default: nothing.",
     )
-    durability: DurabilityConfig | None = Field(
+    durability: Annotated[DurabilityConfig | None, Deferred()] = Field(
         default=None, description="How `feitian durability` estimates losses; other commands do not read it."
     )
     expect: tuple[str, ...] = Field(
@@ -118,7 +119,7 @@ class Scenario(StrictModel):
         examples=[{"pangu.placement": ["rack-spread", "random"]}],
     )
     twin: bool = Field(default=False, description="Whether a run without the faults stands behind each in the figures.")
-    validation: ValidationConfig | None = Field(
+    validation: Annotated[ValidationConfig | None, Deferred()] = Field(
         default=None, description="Published numbers that the scenario reproduces."
     )
     calibrated: tuple[str, ...] = Field(

@@ -12,6 +12,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.hardware import TrafficClass
 from feitian_sim.kernel import Duration, DurationDistribution, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel.deferred import Deferred
 from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.workloads.attack_config import AttackLoad, KeyRotationLoad
 from feitian_sim.workloads.block_history_config import BlockHistoryLoad
@@ -196,7 +197,7 @@ KINDS: tuple[LoadKind, ...] = (
 
 def any_of(kinds: Iterable[LoadKind]) -> Any:
     """The type of a load of any of these kinds, told apart by ``kind``."""
-    return Annotated[Union[tuple(kind.config for kind in kinds)], Field(discriminator="kind")]  # noqa: UP007
+    return Annotated[Union[tuple(kind.config for kind in kinds)], Deferred()]  # noqa: UP007
 
 
 if TYPE_CHECKING:

@@ -37,7 +37,7 @@ _OWN = "own"
 class OwnRule(RuleOptions):
     """Rule of the user's own class; the keys that are not common to all rules are fields of the class."""
 
-    model_config = ConfigDict(extra="allow", defer_build=True)
+    model_config = ConfigDict(extra="allow")
 
     kind: str = Field(pattern=r"\.py:", description="The class, a subclass of Rule, as file.py:Class.")
 

@@ -13,7 +13,7 @@ from typing import Literal, Protocol, TypeVar
 
 import numpy as np
 import numpy.typing as npt
-from pydantic import ConfigDict, Field, model_validator
+from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Ratio, StrictModel, written
 from feitian_sim.kernel.units import parse_value
@@ -68,9 +68,6 @@ class Judge(Protocol):
 
 class RuleOptions(StrictModel):
     """Options that alarm rules of all kinds have."""
-
-    # As for faults: the model of a scenario builds all kinds together.
-    model_config = ConfigDict(defer_build=True)
 
     name: str = Field(
         pattern=r"^[a-z0-9]+(-[a-z0-9]+)*$",
