@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from copy import deepcopy
 from dataclasses import dataclass
 from functools import cache
 from io import BytesIO
@@ -51,8 +52,13 @@ LONG: Dash = (0, (8, 2))
 #: Formats in which a figure can be written, and those that a run writes: a PDF takes as long as the others together.
 FORMATS = ("svg", "pdf", "png")
 DRAWN = ("svg", "png")
-_METADATA: MappingProxyType[str, dict[str, Any]] = MappingProxyType(
-    {"svg": {"Date": None, "Creator": None}, "pdf": {"CreationDate": None}, "png": {}}
+_OPTIONS: MappingProxyType[str, dict[str, Any]] = MappingProxyType(
+    {
+        "svg": {"metadata": {"Date": None, "Creator": None}},
+        "pdf": {"metadata": {"CreationDate": None}},
+        # Two thirds of the time of the default level, for an eighth more bytes.
+        "png": {"pil_kwargs": {"compress_level": 3}},
+    }
 )
 
 
@@ -119,5 +125,5 @@ def image(figure: Figure, image_format: str) -> bytes:
     """The figure as an image file of the given format, without dates."""
     stream = BytesIO()
     with paper_style():
-        figure.savefig(stream, format=image_format, metadata=_METADATA[image_format])
+        figure.savefig(stream, format=image_format, **deepcopy(_OPTIONS[image_format]))
     return stream.getvalue()
