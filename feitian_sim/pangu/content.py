@@ -11,8 +11,9 @@ say, is under the checksum and is damaged with them. So what a reader decodes is
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
+from operator import attrgetter
 
 import google_crc32c
 
@@ -20,6 +21,7 @@ from feitian_sim.kernel import record
 
 #: The writer of the preloaded dataset.
 DATASET = "dataset"
+_length_bytes: Callable[[Extent], int] = attrgetter("length_bytes")
 
 
 @record
@@ -43,7 +45,7 @@ class Extent:
 
 def checksum(extents: Iterable[Extent]) -> int:
     """CRC-32C (Castagnoli) over the encoding of the extents in order."""
-    return int(google_crc32c.value(b"".join([extent.encoded() for extent in extents])))
+    return int(google_crc32c.value(b"".join(map(Extent.encoded, extents))))
 
 
 def extended_checksum(crc: int, extents: Iterable[Extent]) -> int:
@@ -55,7 +57,7 @@ def extended_checksum(crc: int, extents: Iterable[Extent]) -> int:
 
 def total_bytes(extents: Iterable[Extent]) -> int:
     """Bytes that the extents stand for."""
-    return sum([extent.length_bytes for extent in extents])
+    return sum(map(_length_bytes, extents))
 
 
 def dataset_extents(chunk: int, length_bytes: int) -> tuple[Extent, ...]:

@@ -27,5 +27,7 @@ class SuspectList:
 
     def avoided(self, now_ns: int) -> tuple[int, ...]:
         """Servers that are suspected now."""
+        if not self._until_ns:
+            return ()
         self._until_ns = {server: until_ns for server, until_ns in self._until_ns.items() if until_ns > now_ns}
         return tuple(self._until_ns)

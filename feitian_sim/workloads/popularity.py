@@ -7,6 +7,8 @@ search in the running sums.
 
 from __future__ import annotations
 
+from bisect import bisect_right
+
 import numpy as np
 
 from feitian_sim.kernel import portable_math as steady
@@ -31,8 +33,8 @@ class Chooser:
             return min(int(uniform * count), count - 1)
         if count > len(self._sums):
             self._grow(self._popularity.exponent, count)
-        sums = self._sums[:count]
-        return min(int(np.searchsorted(sums, uniform * sums[-1], side="right")), count - 1)
+        sums = self._sums.data
+        return min(bisect_right(sums, uniform * sums[count - 1], 0, count), count - 1)
 
     def _grow(self, exponent: float, count: int) -> None:
         # Running sums of a longer list begin with those of the shorter: growing changes no earlier choice.

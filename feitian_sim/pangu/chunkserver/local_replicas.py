@@ -147,9 +147,12 @@ class LocalReplicas:
         """The working disk with room whose free share is largest, the first of equals. Raises :class:`DiskFull`."""
         emptiest, most = None, -1.0
         for disk in self.machine.disks:
-            free_bytes = disk.free_bytes
-            if free_bytes >= length_bytes and free_bytes / disk.capacity_bytes > most:
-                emptiest, most = disk, free_bytes / disk.capacity_bytes
+            whole_bytes = disk.capacity_bytes
+            # Faults only take space away, so they matter only for a disk that is the emptiest without them.
+            if (whole_bytes - disk.used_bytes) / whole_bytes > most:
+                free_bytes = disk.free_bytes
+                if free_bytes >= length_bytes and free_bytes / whole_bytes > most:
+                    emptiest, most = disk, free_bytes / whole_bytes
         if emptiest is None:
             raise DiskFull(f"no disk of {self.machine.name} has {length_bytes} bytes left")
         return emptiest

@@ -198,7 +198,7 @@ class ReplicaStore:
         row = self._row(chunk)
         if row is None:
             return None
-        return _by_rule(chunk, int(self._lengths[row]), int(self._versions[row]), int(self._disks[row]))
+        return _by_rule(chunk, self._lengths.item(row), self._versions.item(row), self._disks.item(row))
 
     def put(self, chunk: int, replica: Replica) -> None:
         """Store a replica, in place of any that was there."""

@@ -64,7 +64,7 @@ class ReadPath:
         distance, machines, here = self._datacenter.network.distance, self._datacenter.machines, self._endpoint.machine
         avoided, draw = self._suspects.avoided(self._sim.now), self._stream.uniform
         keyed = [(server in avoided, distance(here, machines[server]), draw(), server) for server in servers]
-        return [server for *_, server in sorted(keyed)]
+        return [key[-1] for key in sorted(keyed)]
 
     def pull(
         self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1

@@ -220,6 +220,8 @@ class ChunkRequests:
 
     def next_due_ns(self, now_ns: int) -> int | None:
         """Next time at which a round stops waiting for slow servers, or a chunk of a log is sealed for its repair."""
+        if not self._due_ns and not self._to_seal:
+            return None
         times = [at_ns for at_ns in self._due_ns.values() if at_ns > now_ns]
         return min([*times, *self._to_seal.values()], default=None)
 
@@ -458,7 +460,7 @@ class ChunkRequests:
         return [Emit(granted), *(Reply(ticket, leased) for ticket, _ in grant.tickets)]
 
     def _names(self, servers: tuple[int, ...]) -> str:
-        return " ".join(self._context.view.names[server] for server in servers)
+        return " ".join(map(self._context.view.names.__getitem__, servers))
 
     def place(self, ticket: int, request: AddChunk | LeaseLast | ExtendLog, now_ns: int) -> list[Effect]:
         """Add a chunk to the end of a file, on servers that the policy chooses."""
@@ -549,7 +551,7 @@ class ChunkRequests:
                 NewVersion(
                     chunk,
                     version,
-                    int(self._context.state.chunks.versions[chunk]),
+                    self._context.state.chunks.version(chunk),
                     until_ns if has_primary and server == servers[0] else 0,
                     self._context.incarnation,
                     direct=is_direct and why == "new",

@@ -181,6 +181,14 @@ class ChunkTable:
         """Whether a file has the chunk, or a stripe needs it."""
         return 0 <= chunk < self.count and bool(self._present[chunk])
 
+    def is_complete(self, chunk: int) -> bool:
+        """Whether a chunk of the table is sealed, and still needed."""
+        return bool(self._present[chunk] and self._sealed[chunk])
+
+    def version(self, chunk: int) -> int:
+        """The version of a chunk of the table."""
+        return int(self._version.item(chunk))
+
     def counts_on(self, chunk: int, server: int) -> bool:
         """Whether a replica on this server counts if it has the chunk's version (:class:`BlockChunk`)."""
         return chunk not in self.blocks or server in self.blocks[chunk].servers
@@ -246,18 +254,18 @@ class Locations:
 
     def copies(self, chunk: int) -> int:
         """Known good replicas of one chunk."""
-        return int(self._live[chunk]) if chunk < len(self._live) else 0
+        return int(self._live.item(chunk)) if chunk < len(self._live) else 0
 
     def servers(self, chunk: int) -> tuple[int, ...]:
         """Servers with a good replica, by place in the row; a new replica takes the first free place."""
         if chunk >= len(self._live):
             return ()
-        return tuple([server for server in self._servers[chunk].tolist() if server != _NOWHERE])
+        return _without_gaps(self._servers[chunk].tolist())
 
     def servers_of(self, chunks: Sequence[int]) -> list[tuple[int, ...]]:
         """As :meth:`servers`, for each of ``chunks``."""
         self.cover(max(chunks, default=-1) + 1)
-        return [tuple([server for server in row if server != _NOWHERE]) for row in self._servers[chunks].tolist()]
+        return list(map(_without_gaps, self._servers[chunks].tolist()))
 
     def add(self, chunk: int, server: int) -> bool:
         """Note a replica; False when there is no room for more."""
@@ -272,7 +280,7 @@ class Locations:
             self._add_spare_place()
             row.append(_NOWHERE)
         self._servers[chunk, row.index(_NOWHERE)] = server
-        self._live[chunk] += 1
+        self._live[chunk] = self._live.item(chunk) + 1
         self._note((chunk,), server, 1)
         return True
 
@@ -397,3 +405,7 @@ class Locations:
     def set_absent(self, chunks: Ints, change: int) -> None:
         """More (or fewer) replicas of distinct ``chunks`` are on silent servers."""
         self._absent[chunks] += change
+
+
+def _without_gaps(row: list[int]) -> tuple[int, ...]:
+    return tuple([server for server in row if server != _NOWHERE] if _NOWHERE in row else row)

@@ -471,10 +471,10 @@ class Master:
             return list(bundles)
         effects: list[Effect] = []
         repair = self.context.config.repair
-        while True:
+        while self.context.repair.has_queued:
             clone = self.context.repair.next_clone(now_ns, lambda chunk: not self._is_changing(chunk, now_ns))
             if clone is None:
-                return effects
+                break
             command: CloneChunk | RebuildPiece
             epoch, moved_bytes = self.context.incarnation, clone.length_bytes
             if clone.stripe is None:
@@ -485,6 +485,7 @@ class Master:
             moving_ns = moved_bytes * 8 * 1_000_000_000 // repair.rate
             deadline_ns = self.context.config.client.data_deadline + _CLONE_PATIENCE * moving_ns
             effects += self._prepared(Send(clone.target, command, deadline_ns, hold_ns=repair.dispatch_cost), now_ns)
+        return effects
 
     def _is_changing(self, chunk: int, now_ns: int) -> bool:
         """Whether a chunk cannot be cloned now: a client may be adding to it, or its replicas take a new version."""

@@ -115,6 +115,11 @@ class RepairPlanner:
         return len(self._waiting)
 
     @property
+    def has_queued(self) -> bool:
+        """Whether any queue has an entry, be it delayed or out of date: otherwise no clone can start."""
+        return any(self._queues) or bool(self._delayed)
+
+    @property
     def running_count(self) -> int:
         """Clones in progress."""
         return len(self._running)

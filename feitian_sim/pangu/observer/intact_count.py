@@ -13,7 +13,8 @@ from feitian_sim.pangu.master.chunk_table import Counts
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.observer.shortfall import Shortfall
 
-Ints = npt.NDArray[np.int64]
+#: Some of the chunks whose count has changed.
+Part = npt.NDArray[np.int64] | list[int]
 
 
 class IntactCount:
@@ -67,7 +68,7 @@ class IntactCount:
             self._found = self._found.copy()
         raised = table.raised[self._raises_seen :]
         self._raises_seen += len(raised)
-        changed: list[Ints] = []
+        changed: list[Part] = []
         # A server that was away may hold a version that was raised meanwhile.
         noted = self._shares if raised else self._noted
         self._noted = {}
@@ -102,36 +103,36 @@ class ServerShare:
         """Whether it has replicas of chunks that the state does not know yet."""
         return bool(self._unknown)
 
-    def refresh(self, found: Counts, state: MasterState, raised: list[int], *, counts: bool) -> list[Ints]:
+    def refresh(self, found: Counts, state: MasterState, raised: list[int], *, counts: bool) -> list[Part]:
         """Bring ``found`` up to date, and return the chunks whose number has changed, in parts.
 
         ``raised``: chunks whose version has gone up since the last time.
         """
         if not counts:
             return self._leave(found)
-        changed: list[Ints] = []
+        changed: list[Part] = []
         store = self.keeper.store
         if not self._counts:
             self._counts = True
             self._rows_revision = -1
             self._changes_seen = 0
-        if self._rows_revision != store.rows_revision or self._has_row_of(raised):
+        if self._rows_revision != store.rows_revision or (raised and self._has_row_of(raised)):
             before, self._rows = self._rows, self._right_rows(state)
             found[before] -= 1
             found[self._rows] += 1
             changed.append(np.setxor1d(before, self._rows, assume_unique=True) if len(before) else self._rows)
             self._rows_revision = store.rows_revision
-        changes = [*self._unknown, *store.changes[self._changes_seen :]]
+        changes = self._unknown + store.changes[self._changes_seen :]
         self._changes_seen = len(store.changes)
         # The durable log may lag behind: chunks that it does not know yet are looked at again later.
         self._unknown = [chunk for chunk in changes if chunk >= state.chunks.count]
-        again = dict.fromkeys((*changes, *(chunk for chunk in raised if store.is_own(chunk))))
-        own = [chunk for chunk in again if self._look_again(chunk, found, state)]
-        return [*changed, np.array(own, dtype=np.int64)] if own else changed
+        changes += filter(store.is_own, raised)
+        own = [chunk for chunk in dict.fromkeys(changes) if self._look_again(chunk, found, state)]
+        return [*changed, own] if own else changed
 
     def _has_row_of(self, raised: list[int]) -> bool:
         rows, _ = self.keeper.store.rows()
-        if not raised or not len(rows) or min(raised) > rows[-1]:
+        if not len(rows) or min(raised) > rows[-1]:
             return False
         return bool(self.keeper.store.untouched(np.array(raised, dtype=np.int64))[0].any())
 
@@ -141,16 +142,16 @@ class ServerShare:
         intact = (
             chunk < state.chunks.count
             and self.keeper.store.is_own(chunk)
-            and self.keeper.is_intact(chunk, int(state.chunks.versions[chunk]))
+            and self.keeper.is_intact(chunk, state.chunks.version(chunk))
             and state.chunks.counts_on(chunk, self.keeper.machine.index)
         )
         if intact and chunk not in self._own:
             self._own[chunk] = None
-            found[chunk] += 1
+            found[chunk] = found.item(chunk) + 1
             return True
         if not intact and chunk in self._own:
             del self._own[chunk]
-            found[chunk] -= 1
+            found[chunk] = found.item(chunk) - 1
             return True
         return False
 
@@ -164,10 +165,10 @@ class ServerShare:
         # Usually all are, and the store's own array serves: it is replaced, never changed.
         return chunks if right.all() else chunks[right]
 
-    def _leave(self, found: Counts) -> list[Ints]:
+    def _leave(self, found: Counts) -> list[Part]:
         if not self._counts:
             return []
-        left = [self._rows, np.array(list(self._own), dtype=np.int64)]
+        left: list[Part] = [self._rows, np.array(list(self._own), dtype=np.int64)]
         for chunks in left:
             found[chunks] -= 1
         self._counts = False

@@ -26,8 +26,11 @@ class Masters:
     @property
     def active(self) -> MasterServer | None:
         """The active master; None when there is none."""
-        reigning = [server for server in self.servers if server.term is not None]
-        return max(reigning, key=_epoch) if reigning else None
+        active = None
+        for server in self.servers:
+            if server.term is not None and (active is None or _epoch(server) > _epoch(active)):
+                active = server
+        return active
 
     @property
     def recovering_since_ns(self) -> int | None:

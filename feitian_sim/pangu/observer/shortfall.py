@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from itertools import zip_longest
+from collections.abc import Iterable, Sequence
+from itertools import chain, zip_longest
 
 import numpy as np
 import numpy.typing as npt
@@ -14,6 +14,8 @@ from feitian_sim.pangu.master.stripe_table import StripeTable
 
 Ints = npt.NDArray[np.int64]
 _BLOCK_ROWS = 1 << 20
+#: Up to so many chunks are cheaper one by one than as arrays.
+_FEW = 64
 
 
 class Shortfall:
@@ -31,13 +33,13 @@ class Shortfall:
         self._lacks = np.zeros(0, dtype=np.int8)
         self._known = 0
         # Of the chunks that are not coded.
-        self._chunks = np.zeros(replicas + 2, dtype=np.int64)
+        self._chunks = [0] * (replicas + 2)
         self._stripes = None if table.stripes is None else StripeShortfall(table, table.stripes)
 
     @property
     def by_level(self) -> list[int]:
         """Chunks that lack 0, 1, ... replicas."""
-        levels: list[int] = self._chunks[:-1].tolist()
+        levels = self._chunks[:-1]
         if self._stripes is None:
             return levels
         return [sum(both) for both in zip_longest(levels, self._stripes.by_level, fillvalue=0)]
@@ -45,12 +47,12 @@ class Shortfall:
     @property
     def unreadable(self) -> int:
         """Chunks of files that have no replica, and cannot be decoded."""
-        return int(self._chunks[self._replicas]) + (0 if self._stripes is None else self._stripes.unreadable)
+        return self._chunks[self._replicas] + (0 if self._stripes is None else self._stripes.unreadable)
 
     @property
     def critical(self) -> int:
         """Chunks and stripes that lack something, and survive no further loss for certain."""
-        chunks = int(self._chunks[max(1, self._replicas - 1) : -1].sum())
+        chunks = sum(self._chunks[max(1, self._replicas - 1) : -1])
         return chunks + (0 if self._stripes is None else self._stripes.critical)
 
     @property
@@ -69,15 +71,20 @@ class Shortfall:
         table, known = self._table, self._known
         settled = table.settled[self._settled_seen :]
         self._settled_seen += len(settled)
+        self._known = table.count
+        if table.count > len(self._lacks):
+            self._lacks = grown(self._lacks, table.count)
+        if self._stripes is None and table.count - known + len(settled) + sum(map(len, changed)) <= _FEW:
+            # New chunks begin as those that lack nothing.
+            self._chunks[0] += table.count - known
+            self._update_each(good, chain(range(known, table.count), settled, *changed))
+            return
         if table.count > known:
-            self._known = table.count
-            if table.count > len(self._lacks):
-                self._lacks = grown(self._lacks, table.count)
             # In blocks, as the parts of the expression would take more memory than the table.
             for first in range(known, table.count, _BLOCK_ROWS):
                 rows = slice(first, min(first + _BLOCK_ROWS, table.count))
                 fresh = self._lacking(good, rows)
-                self._chunks += self._counted(fresh)
+                self._count(fresh, 1)
                 if self._stripes is not None:
                     self._stripes.update(good, first + np.flatnonzero(table.coded[rows] & (good[rows] <= 0)))
                 # Zeros are there already, in memory that takes no space until it is written to.
@@ -87,10 +94,22 @@ class Shortfall:
             chunks = np.unique(np.concatenate([np.asarray(part, dtype=np.int64) for part in (*changed, settled)]))
             chunks = chunks[: np.searchsorted(chunks, known)]
             now = self._lacking(good, chunks)
-            self._chunks += self._counted(now) - self._counted(self._lacks[chunks])
+            self._count(self._lacks[chunks], -1)
+            self._count(now, 1)
             self._lacks[chunks] = now
             if self._stripes is not None:
                 self._stripes.update(good, chunks[table.coded[chunks]])
+
+    def _update_each(self, good: Counts, chunks: Iterable[int]) -> None:
+        replicas, lacks, table = self._replicas, self._lacks, self._table
+        for chunk in dict.fromkeys(chunks):
+            if chunk < self._known:
+                now = max(0, replicas - good.item(chunk)) if table.is_complete(chunk) else replicas + 1
+                before = lacks.item(chunk)
+                if now != before:
+                    lacks[chunk] = now
+                    self._chunks[before] -= 1
+                    self._chunks[now] += 1
 
     def _lacking(self, good: Counts, chunks: slice | Ints) -> Counts:
         counts = self._table.present[chunks] & self._table.sealed[chunks]
@@ -99,8 +118,9 @@ class Shortfall:
         lacking = np.clip(self._replicas - good[chunks], 0, self._replicas)
         return np.where(counts, lacking, self._replicas + 1).astype(np.int8)
 
-    def _counted(self, lacks: Counts) -> Ints:
-        return np.bincount(lacks, minlength=self._replicas + 2)
+    def _count(self, lacks: Counts, by: int) -> None:
+        for level, chunks in enumerate(np.bincount(lacks).tolist()):
+            self._chunks[level] += by * chunks
 
 
 class StripeShortfall:

@@ -34,6 +34,8 @@ class ClusterView:
         #: Clones that each server takes part in now, as target and as source.
         self.clones_in = np.zeros(len(self.names), dtype=np.int32)
         self.clones_out = np.zeros(len(self.names), dtype=np.int32)
+        # By rack and power domain: mask of the servers that have neither.
+        self._apart: dict[tuple[int, int], npt.NDArray[np.bool_]] = {}
 
     @property
     def count(self) -> int:
@@ -67,9 +69,17 @@ class ClusterView:
         limits = [max(1, (2 * amount * with_disks * disks + total) // (2 * total)) for disks in counts.tolist()]
         return np.array(limits, dtype=np.int64)[places]
 
-    def candidates(self, exclude: Sequence[int] = (), size_bytes: int = 0) -> Ints:
-        """Living servers that accept replicas and have so much free space, ascending, without ``exclude``."""
+    def candidates(self, exclude: Sequence[int] = (), size_bytes: int = 0, apart_from: Sequence[int] = ()) -> Ints:
+        """Living servers that accept replicas and have so much free space, ascending, without ``exclude``.
+
+        ``apart_from``: servers with which they must share neither rack nor power domain.
+        """
         usable = self.alive & self.accepting & (self.capacity_bytes - self.used_bytes >= max(size_bytes, 1))
+        for server in apart_from:
+            rack, domain = place = self.rack.item(server), self.power_domain.item(server)
+            if place not in self._apart:
+                self._apart[place] = (self.rack != rack) & (self.power_domain != domain)
+            usable &= self._apart[place]
         if len(exclude):
             usable[list(exclude)] = False
         found: Ints = usable.nonzero()[0]

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from math import inf
 from typing import Literal
 
 import numpy as np
@@ -50,10 +51,12 @@ class PanguPlacement(PlacementPolicy):
         relaxed: bool,
     ) -> int:
         """The least full of a few on another rack and power domain."""
-        free = free_servers(view, chosen, exclude, size_bytes)
-        free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
-        # With as few power domains as replicas, sharing one is better than refusing.
-        free = on_other_domains(view, free, chosen, view.power_domain, "power domains", relaxed=True)
+        free = view.candidates(exclude, size_bytes, apart_from=chosen)
+        if not len(free):
+            free = free_servers(view, chosen, exclude, size_bytes)
+            free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
+            # With as few power domains as replicas, sharing one is better than refusing.
+            free = on_other_domains(view, free, chosen, view.power_domain, "power domains", relaxed=True)
         return self._emptiest(view, free, stream)
 
     def place_many(
@@ -113,7 +116,11 @@ class PanguPlacement(PlacementPolicy):
         return emptiest
 
     def _emptiest(self, view: ClusterView, free: Ints, stream: Stream) -> int:
-        drawn = [int(free[int(stream.uniform() * len(free))]) for _ in range(self.sample)]
-        used_bytes, capacity_bytes = view.used_bytes, view.capacity_bytes
-        # The first drawn of equally full ones: with the lowest index, all chunks would go to the same server.
-        return min(drawn, key=lambda server: used_bytes.item(server) / max(capacity_bytes.item(server), 1))
+        emptiest, lowest = -1, inf
+        for _ in range(self.sample):
+            server = free.item(int(stream.uniform() * len(free)))
+            ratio = view.used_bytes.item(server) / (view.capacity_bytes.item(server) or 1)
+            # The first drawn of equally full ones: with the lowest index, all chunks would go to the same server.
+            if ratio < lowest:
+                emptiest, lowest = server, ratio
+        return emptiest

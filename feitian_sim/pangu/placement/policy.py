@@ -150,7 +150,7 @@ def on_other_domains(
 
 def distinct(view: ClusterView, servers: Sequence[int], domain: npt.NDArray[np.int32]) -> bool:
     """Whether no two servers share a domain."""
-    return len(dict.fromkeys(domain[list(servers)].tolist())) == len(servers)
+    return len(dict.fromkeys(map(domain.item, servers))) == len(servers)
 
 
 def all_differ(rows: npt.NDArray[np.integer]) -> Mask:
