@@ -17,6 +17,7 @@ machines together, 20 ms for 1,000.
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from functools import lru_cache
 
 from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.runtime.packages.messages import PieceAt, SeekPiece
@@ -33,6 +34,8 @@ class _Member:
     name: str
     rack: str
     incarnation: int
+    #: The pieces that it neither has nor is fetching, as bits.
+    missing: int
     have: int = 0
     #: Pieces on their way to it: the source, and since when.
     coming: dict[int, tuple[str, int]] = field(default_factory=dict)
@@ -78,7 +81,7 @@ class Tracker:
         member = self._member(ask)
         self._end(member, ask.ended)
         self._learn(member, ask.have)
-        if not self._missing(member):
+        if not member.missing:
             return [(ticket, NOTHING), *self._serve_waiting(now_ns)]
         self._waiting[ticket] = member
         return self._serve_waiting(now_ns)
@@ -92,7 +95,7 @@ class Tracker:
     def _member(self, ask: SeekPiece) -> _Member:
         member = self._members.get(ask.machine)
         if member is None:
-            member = _Member(ask.machine, ask.machine.partition("/")[0], ask.incarnation)
+            member = _Member(ask.machine, ask.machine.partition("/")[0], ask.incarnation, self._all)
             self._members[ask.machine] = member
         elif member.incarnation != ask.incarnation:
             member.incarnation = ask.incarnation
@@ -102,16 +105,19 @@ class Tracker:
 
     def _learn(self, member: _Member, have: int) -> None:
         """Note that a machine has these pieces and no others."""
+        if have == member.have:
+            return
         for piece in _bits(have & ~member.have):
             self._end(member, piece)
             self._count[piece] += 1
-        for piece in _bits(member.have & ~have):
-            self._count[piece] -= 1
-            self._unlist(member, piece)
+        if lost := member.have & ~have:
+            for piece in _bits(lost):
+                self._count[piece] -= 1
+            self._unlist(member, lost)
         fresh, member.have = have & ~member.have, have
+        member.missing = self._all & ~(have | member.fetching)
         if member.uploads < self._config.uploads:
-            for piece in _bits(fresh):
-                self._list(member, piece)
+            self._list(member, fresh)
 
     def _has_not(self, name: str) -> None:
         """A machine could not send a piece: do not use it as a source until it reports its pieces again."""
@@ -125,6 +131,7 @@ class Tracker:
         if coming is None:
             return
         member.fetching &= ~(1 << piece)
+        member.missing = self._all & ~(member.have | member.fetching)
         del self._under_way[member.name, piece]
         self._count[piece] -= 1
         if not coming[0]:
@@ -135,8 +142,7 @@ class Tracker:
         if source.rack != member.rack:
             self._imports[member.rack] -= 1
         if source.uploads == self._config.uploads - 1:
-            for one in _bits(source.have):
-                self._list(source, one)
+            self._list(source, source.have)
 
     def _give_up(self, now_ns: int) -> None:
         while self._under_way:
@@ -145,31 +151,37 @@ class Tracker:
                 return
             self._end(self._members[name], piece)
 
-    def _list(self, member: _Member, piece: int) -> None:
-        self._free[piece].setdefault(member.rack, {})[member.name] = None
-        self._available |= 1 << piece
-        self._near[member.rack] = self._near.get(member.rack, 0) | 1 << piece
+    def _list(self, member: _Member, pieces: int) -> None:
+        """Note that a machine can send these pieces, given as bits."""
+        name, rack = member.name, member.rack
+        for piece in _bits(pieces):
+            self._free[piece].setdefault(rack, {})[name] = None
+        self._available |= pieces
+        self._near[rack] = self._near.get(rack, 0) | pieces
 
-    def _unlist(self, member: _Member, piece: int) -> None:
-        racks = self._free[piece]
-        here = racks.get(member.rack)
-        if here is None or here.pop(member.name, member.name) is not None:
-            return
-        if not here:
-            del racks[member.rack]
-            self._near[member.rack] &= ~(1 << piece)
-        if not racks:
-            self._available &= ~(1 << piece)
+    def _unlist(self, member: _Member, pieces: int) -> None:
+        """Note that a machine cannot send these pieces, given as bits."""
+        name, rack = member.name, member.rack
+        for piece in _bits(pieces):
+            racks = self._free[piece]
+            here = racks.get(rack)
+            if here is None or here.pop(name, name) is not None or here:
+                continue
+            del racks[rack]
+            self._near[rack] &= ~(1 << piece)
+            if not racks:
+                self._available &= ~(1 << piece)
 
     # Decisions
 
     def _serve_waiting(self, now_ns: int) -> list[Answer]:
         """Answer the requests for which there is a piece now, in the order in which they came."""
         answers = []
+        available, may_seed = self._available, self._may_seed
         for ticket, member in self._waiting.items():
-            missing = self._missing(member)
-            if not missing & self._givable(member) and not self._may_seed:
-                if not self._available:
+            missing = member.missing
+            if not (may_seed or (missing & available and missing & self._givable(member))):
+                if not available:
                     break
                 if missing:
                     continue
@@ -177,13 +189,10 @@ class Tracker:
             answers.append((ticket, answer))
             if missing:
                 self._begin(member, answer, now_ns)
+                available, may_seed = self._available, self._may_seed
         for ticket, _ in answers:
             del self._waiting[ticket]
         return answers
-
-    def _missing(self, member: _Member) -> int:
-        """The pieces that a machine neither has nor is fetching."""
-        return self._all & ~(member.have | member.fetching)
 
     def _givable(self, member: _Member) -> int:
         """The pieces that some machine can send to this one."""
@@ -210,12 +219,15 @@ class Tracker:
         return PieceAt(piece, next(iter(here)))
 
     def _rarest(self, pieces: int, turn: int) -> int:
+        if pieces.bit_count() == 1:
+            return pieces.bit_length() - 1
         count, among = self._count, self._pieces
         return min(_bits(pieces), key=lambda piece: (count[piece], (piece - turn) % among))
 
     def _begin(self, member: _Member, answer: PieceAt, now_ns: int) -> None:
         member.coming[answer.piece] = (answer.source, now_ns)
         member.fetching |= 1 << answer.piece
+        member.missing &= ~member.fetching
         self._under_way[member.name, answer.piece] = now_ns
         self._count[answer.piece] += 1
         if not answer.source:
@@ -225,18 +237,18 @@ class Tracker:
         source.uploads += 1
         if source.rack != member.rack:
             self._imports[member.rack] = self._imports.get(member.rack, 0) + 1
-        for piece in _bits(source.have):
-            self._unlist(source, piece)
-            if source.uploads < self._config.uploads:
-                # Put it behind the other machines that can send the piece.
-                self._list(source, piece)
+        self._unlist(source, source.have)
+        if source.uploads < self._config.uploads:
+            # Put it behind the other machines that can send the pieces.
+            self._list(source, source.have)
 
 
-def _bits(pieces: int) -> list[int]:
+@lru_cache(1 << 10)
+def _bits(pieces: int) -> tuple[int, ...]:
     """The numbers of a set of bits, in order."""
     found = []
     while pieces:
         low = pieces & -pieces
         found.append(low.bit_length() - 1)
         pieces ^= low
-    return found
+    return tuple(found)
