@@ -34,6 +34,7 @@ from feitian_sim.kernel import (
 from feitian_sim.kernel.causes import CausalSimulation, Causes
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.facts import FactBus
+from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
 from feitian_sim.kernel.metric import Tables, measure, measure_kinds
 from feitian_sim.kernel.stalled import in_words
 from feitian_sim.kuafu import NameResolver
@@ -104,6 +105,8 @@ class Platform:
 
     #: What of the scenario has no effect, in sentences.
     left_out: tuple[str, ...] = ()
+    # The number of events after which the heap is next moved into huge pages.
+    _huge_pages_at = EVENTS_BETWEEN
 
     def __init__(
         self,
@@ -280,6 +283,9 @@ class Platform:
             if self._evidence.is_enough(look_ns):
                 return False
         self.sim.run_until(time_ns)
+        if self.sim.event_count >= self._huge_pages_at:
+            self._huge_pages_at = self.sim.event_count + EVENTS_BETWEEN
+            use_huge_pages()
         return not self.sim.ended_because
 
     def _sample(self) -> None:
