@@ -120,7 +120,7 @@ class Slots:
     def due(self, slots: Ints, now_ns: int) -> list[int]:
         """The flows among ``slots`` that are finished by now; NONE is skipped."""
         if len(slots) <= _FEW:
-            finish_ns = self._int_rows[FINISH_NS]
+            finish_ns = self.finish_ns
             return [slot for slot in slots.tolist() if finish_ns[slot] <= now_ns and slot != NONE]
         # A gap reads the last column, whose flow may be due: hence the second condition.
         due: list[int] = slots[(self._ints[FINISH_NS, slots] <= now_ns) & (slots != NONE)].tolist()
@@ -144,7 +144,7 @@ class Slots:
 
     def set_back(self, slot: int, duration_ns: int) -> None:
         """Let a flow that moves stand still for some time: it ends so much later."""
-        finish_ns = self._int_rows[FINISH_NS]
+        finish_ns = self.finish_ns
         if finish_ns[slot] != NEVER:
             self._float_rows[REMAINING][slot] += self.rates[slot] * (duration_ns / SECOND)
             finish_ns[slot] += duration_ns
@@ -167,6 +167,8 @@ class Slots:
         self._float_rows: list[Any] = [row.data for row in self._floats]
         #: Present rate of each flow, bytes per second.
         self.rates = self._float_rows[RATE]
+        #: Finish time of each flow at that rate.
+        self.finish_ns = self._int_rows[FINISH_NS]
         self.own_cap += [0.0] * (new - old)
         self._free.extend(range(new - 1, old - 1, -1))
         crossings = self._crossings if old else None

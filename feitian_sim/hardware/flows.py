@@ -178,6 +178,9 @@ class FlowEngine:
         # Flows whose first byte is on its way, by its time of arrival.
         self._coming: dict[int, list[Flow]] = {}
         self._whole = False
+        # With ``rate_delay``: the slots of all flows that may finish until this time, unless rates are solved before.
+        self._soon: list[int] = []
+        self._soon_ns = -1
 
     def begin(
         self,
@@ -365,6 +368,7 @@ class FlowEngine:
             if timer is not None:
                 timer.cancel()
         self._timer = self._later = None
+        self._soon_ns = -1
         slots = self._slots
         self._in_order, earliest, still = rates.update(
             slots.net(self._links.capacity),
@@ -387,8 +391,7 @@ class FlowEngine:
 
     def _end_due(self) -> None:
         self._timer = None
-        due = self._slots.due(self._order[: self._in_order], self.sim.now)
-        for flow in [self._flows[slot] for slot in due]:
+        for flow in [self._flows[slot] for slot in self._due()]:
             if flow.active:
                 self._slots.finish_exactly(flow.slot)
                 self.drop(flow)
@@ -397,9 +400,29 @@ class FlowEngine:
             self.solve_soon()
         elif self._timer is None:
             # Others may end before the next solve.
-            next_ns = self._slots.next_finish_ns(self._order[: self._in_order])
+            next_ns = self._next_finish_ns()
             if next_ns != NEVER:
                 self._timer = self.sim.timer(next_ns - self.sim.now, self._end_due)
+
+    def _due(self) -> list[int]:
+        """The slots of the flows that are finished by now, in the order in which they began.
+
+        With ``rate_delay`` many flows end between two solves, and all flows are looked at only for the first of them.
+        """
+        slots, now_ns = self._slots, self.sim.now
+        if not self._delay_ns:
+            return slots.due(self._order[: self._in_order], now_ns)
+        if now_ns > self._soon_ns:
+            self._soon_ns = now_ns + self._delay_ns
+            self._soon = slots.due(self._order[: self._in_order], self._soon_ns)
+        finish_ns = slots.finish_ns
+        return [slot for slot in self._soon if finish_ns[slot] <= now_ns and slot in self._flows]
+
+    def _next_finish_ns(self) -> int:
+        """The earliest finish time of all flows. Between two solves no finish time becomes earlier."""
+        self._soon = [slot for slot in self._soon if slot in self._flows]
+        next_ns: int = min(map(self._slots.finish_ns.__getitem__, self._soon), default=NEVER)
+        return next_ns if next_ns <= self._soon_ns else self._slots.next_finish_ns(self._order[: self._in_order])
 
     def _watch_stalls(self, active: npt.NDArray[np.int64]) -> None:
         for slot, flow in list(self._stalled.items()):

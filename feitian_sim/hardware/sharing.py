@@ -93,8 +93,8 @@ class SharedLink:
     """A disk's or a card's link that small requests share with bulk transfers."""
 
     __slots__ = (
-        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_owed_ns", "_piece_bytes",
-        "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns", "_use", "_weight", "flows",
+        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_owed_ns", "_owed_ratio",
+        "_piece_bytes", "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns", "_use", "flows",
     )  # fmt: skip
 
     def __init__(self, engine: FlowEngine, link: int, piece_bytes: int, config: SharingConfig) -> None:
@@ -105,10 +105,10 @@ class SharedLink:
         self._online = config.weight("online")
         #: Classes of the bulk transfers on the link, by slot. While there is none, small requests need not ask.
         self.flows: dict[int, TrafficClass] = {}
-        # As of the last solve: the share of the link that bulk transfers use, the weight of their classes, the time of a
-        # piece.
+        # As of the last solve: the share of the link that bulk transfers use, the time that they are owed for each
+        # nanosecond of a small request, the time of a piece.
         self._solves = -1
-        self._use = self._weight = 0.0
+        self._use = self._owed_ratio = 0.0
         self._piece_ns = 1
         # Small requests: time that they were served in all, when the last of them ends, and how long it takes.
         self._served_ns = self._until_ns = self._last_ns = 0
@@ -147,15 +147,19 @@ class SharedLink:
         else:
             phase_ns = (bulk_ns - self._anchor_ns) % int(piece_ns / use)
             ahead_ns = piece_ns - phase_ns if 0 < phase_ns < piece_ns else 0
-        wait_ns = max(0, bulk_ns + ahead_ns - (begin_ns - self._served_ns))
+        wait_ns = bulk_ns + ahead_ns - (begin_ns - self._served_ns)
+        if wait_ns < 0:
+            wait_ns = 0
         if self._has_classes:
-            owed_ns = max(0.0, self._owed_ns - max(0, begin_ns - self._until_ns) - wait_ns)
-            if owed_ns >= piece_ns:
+            idle_ns = begin_ns - self._until_ns if begin_ns > self._until_ns else 0
+            owed_ns = self._owed_ns - idle_ns - wait_ns
+            if owed_ns < 0.0:
+                owed_ns = 0.0
+            elif owed_ns >= piece_ns:
                 pieces_ns = int(owed_ns / piece_ns) * piece_ns
                 wait_ns += pieces_ns
                 owed_ns -= pieces_ns
-            share = self._weight / self._online
-            self._owed_ns = owed_ns + service_ns * (share if use >= _FULL else min(share, use / (1.0 - use)))
+            self._owed_ns = owed_ns + service_ns * self._owed_ratio
         self._served_ns += service_ns
         self._last_ns = service_ns
         self._until_ns = begin_ns + wait_ns + service_ns
@@ -172,10 +176,11 @@ class SharedLink:
         engine = self._engine
         self._solves = engine.solves
         rate, capacity = engine.load_of(self._link, self.flows)
-        self._use = min(1.0, rate / capacity) if capacity else 0.0
-        if self._use:
-            self._weight = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values())))
-            self._piece_ns = max(1, int(self._piece_bytes / capacity * SECOND))
+        self._use = use = min(1.0, rate / capacity) if capacity else 0.0
+        if use:
+            share = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
+            self._owed_ratio = share if use >= _FULL else min(share, use / (1.0 - use))
+            self._piece_ns = int(self._piece_bytes / capacity * SECOND) or 1
 
     def _take(self) -> None:
         """Let the bulk transfers stand still for what small requests took beyond the link's free time."""

@@ -67,6 +67,19 @@ def test_a_delay_of_rates_moves_no_end_by_more_than_two_hundredths():
     assert solves[1] < solves[0]
 
 
+def test_with_a_delay_each_flow_ends_on_time_between_two_solves_also_if_it_was_set_back(sim):
+    """Each flow has its cards for itself and begins 10 ms late."""
+    transfers = Transfers(tree(sim, latency=AT_ONCE, rate_delay="10ms"))
+    for name, source, target, milliseconds in (("a", 0, 1, 100), ("b", 1, 0, 102), ("c", 2, 3, 104), ("d", 3, 2, 115)):
+        transfers.start(name, source, target, RATE * milliseconds // 1000)
+    engine = transfers.center.network._flows
+    first = next(iter(engine._flows))
+    sim.call_at(SECOND // 20, engine.set_back, [first], 8 * SECOND // 1000)
+    sim.run()
+    ended = {name: at_s for name, (at_s, _) in transfers.ended.items()}
+    assert ended == pytest.approx({"b": 0.112, "c": 0.114, "a": 0.118, "d": 0.125})
+
+
 def test_caps_and_weights(sim, transfers):
     transfers.start("capped", 0, 1, RATE, cap_bps=RATE * 2)
     transfers.start("heavy", 2, 3, RATE, weight=3.0)

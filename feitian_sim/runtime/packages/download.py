@@ -99,8 +99,9 @@ class Download:
         self._all = (1 << self._count) - 1
         self._coming = 0
         self._peers_bytes = 0
-        # How many trackers have not answered.
+        # How many trackers have not answered, and the address of the next one.
         self._turn = 0
+        self._tracker = context.peer.tracker_of(package, 0) if self._settings.spread.peers else ""
         self._is_over = False
 
     def begin(self) -> None:
@@ -140,12 +141,13 @@ class Download:
         message = SeekPiece(
             self._package, endpoint.machine.name, endpoint.incarnation, self._count, self._has, ended, failed
         )
-        while settings.spread.peers and self._turn < _TRACKERS:
+        while self._tracker and self._turn < _TRACKERS:
             turn = self._turn
             try:
-                place = yield endpoint.ask(self._context.peer.tracker_of(self._package, turn), message, settings.call_ns)
+                place = yield endpoint.ask(self._tracker, message, settings.call_ns)
             except CallFailed:
                 self._turn = max(self._turn, turn + 1)
+                self._tracker = self._context.peer.tracker_of(self._package, self._turn)
             else:
                 return place
         missing = self._all & ~(self._has | self._coming)
