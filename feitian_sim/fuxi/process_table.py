@@ -8,7 +8,7 @@ ended yet. ``held``: how many exist. ``held`` is never above ``allowed + returni
 
 from __future__ import annotations
 
-from collections import deque
+from collections import defaultdict, deque
 from collections.abc import Callable
 from operator import attrgetter
 from typing import Any
@@ -75,6 +75,18 @@ class MasterHere(Process):
         self.address = ""
 
 
+class ProcessCounts:
+    """Numbers of processes by their resource vector, on one machine or on all that share this object."""
+
+    __slots__ = ("ending", "held")
+
+    def __init__(self) -> None:
+        #: All that exist.
+        self.held: defaultdict[Vector, int] = defaultdict(int)
+        #: The workers among them that are being ended.
+        self.ending: defaultdict[Vector, int] = defaultdict(int)
+
+
 class UnitHere:
     """A unit of an application on this machine."""
 
@@ -124,9 +136,30 @@ class UnitHere:
             self.revoked.append((due_ns, left))
         return idle
 
+    def add_held(self, count: int) -> None:
+        """So many more processes exist; negative: fewer."""
+        self.held += count
+        self.app.counts.held[self.vector] += count
+
+    def add_ending(self, count: int) -> None:
+        """So many more processes are being ended; negative: fewer."""
+        self.ending += count
+        if self.number:
+            self.app.counts.ending[self.vector] += count
+
+    def resize(self, vector: Vector) -> None:
+        """Set the resources of each process."""
+        if vector != self.vector:
+            held, ending = self.held, self.ending
+            self.add_held(-held)
+            self.add_ending(-ending)
+            self.vector = vector
+            self.add_held(held)
+            self.add_ending(ending)
+
     def release(self) -> None:
         """One process has ended, and its allowance with it; allowances that were taken back go first."""
-        self.held -= 1
+        self.add_held(-1)
         if not self.revoked:
             self.allowed -= 1
             return
@@ -141,10 +174,11 @@ class UnitHere:
 class AppHere:
     """One application on a machine."""
 
-    __slots__ = ("address", "attempt", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
+    __slots__ = ("address", "attempt", "counts", "ended", "gone", "master", "name", "past", "serial", "units", "workers")
 
-    def __init__(self, name: str, serial: int) -> None:
+    def __init__(self, name: str, serial: int, counts: ProcessCounts) -> None:
         self.name = name
+        self.counts = counts
         #: Its number among the applications that this machine knows, in order.
         self.serial = serial
         #: The latest attempt of its master that has called this machine, and that master's address.
@@ -199,6 +233,8 @@ class ProcessTable:
         self.hosts: dict[type[Process], Daemon] = {}
         #: Called when an application may have something here; for observers.
         self.on_use: Callable[[], object] = _nothing
+        #: Its processes by their resources. Before the first one, an observer may give all tables the same object.
+        self.counts = ProcessCounts()
 
     def clear(self) -> None:
         """The machine is down: every process dies with it."""
@@ -208,6 +244,11 @@ class ProcessTable:
         self.unreaped = []
         self.boot += 1
         for app in apps.values():
+            for unit in app.units.values():
+                self.counts.held[unit.vector] -= unit.held
+                self.counts.ending[unit.vector] -= unit.ending if unit.number else 0
+            # Nothing that happens to its processes from now on is counted.
+            app.counts = ProcessCounts()
             masters = (app.master,) if app.master is not None else ()
             for process in (*masters, *app.workers.values()):
                 if process.owner is not None:
@@ -219,7 +260,7 @@ class ProcessTable:
         known = self.apps.get(name)
         if known is None:
             self._serial += 1
-            known = self.apps[name] = AppHere(name, self._serial)
+            known = self.apps[name] = AppHere(name, self._serial, self.counts)
         self._live[known] = None
         self.on_use()
         return known
@@ -228,6 +269,11 @@ class ProcessTable:
     def live(self) -> list[AppHere]:
         """All applications that have anything here, and some that have not, in the order in which they became known."""
         return sorted(self._live, key=_by_serial)
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether no application is in :attr:`live`."""
+        return not self._live
 
     def rest(self, app: AppHere) -> None:
         """Leave an application out of searches while it has nothing here."""

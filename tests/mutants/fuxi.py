@@ -203,7 +203,7 @@ def _started_without_leave(patch: Patch, hit: Hit) -> None:
         while unit.waiting and unit.number:
             hit()
             process = unit.waiting.popleft()
-            unit.held += 1
+            unit.add_held(1)
             process.state = STARTING
             process.allowed_ns = now_ns
             self._effects.append(Start(process))

@@ -7,13 +7,14 @@ are those that the Tubos still have: the next FuxiMaster rebuilds its state from
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import partial
 
 from feitian_sim.fuxi.facts import QuotaSampled, UsageSampled
 from feitian_sim.fuxi.machine_host import MachineHost
 from feitian_sim.fuxi.master.leader_term import LeaderTerm
 from feitian_sim.fuxi.observer.masters import ActiveMaster
+from feitian_sim.fuxi.process_table import ProcessCounts
 from feitian_sim.fuxi.resources import Vector, other_than
 from feitian_sim.fuxi.shortage import shortages
 from feitian_sim.fuxi.trace_facts import MachineBooked
@@ -42,7 +43,9 @@ class Sampling:
             sim.facts.subscribe(what, self._forget_capacity)
         # Positions of the machines on which applications may have something, or of which the Tubo has news.
         self._occupied = dict.fromkeys(range(len(hosts)))
+        self._counts = ProcessCounts()
         for position, host in enumerate(hosts):
+            host.table.counts = self._counts
             host.table.on_use = partial(self._occupied.__setitem__, position, None)
         self._names = names
         # What was granted and waited for in the last sample with a FuxiMaster.
@@ -60,11 +63,11 @@ class Sampling:
 
     def _usage(self, term: LeaderTerm | None) -> None:
         self._leave_out_empty()
-        used, ending, allowed = self._processes(len(self._names))
+        used, ending = self._resources(self._counts.held), self._resources(self._counts.ending)
         if term is not None and term.core.settled:
             self._wanted, planned, held = self._granted(term)
         else:
-            planned = held = allowed
+            planned = held = self._allowed()
         capacity = self._capacity = self._capacity or self._in_service()
         for place, name in enumerate(self._names):
             if name.startswith(other_than("")):
@@ -96,7 +99,7 @@ class Sampling:
         for position in tuple(self._occupied):
             host = self._hosts[position]
             news = host.tubo.news
-            if not host.table.live and (news is None or (news.under_way is None and not news.pending)):
+            if host.table.is_empty and (news is None or (news.under_way is None and not news.pending)):
                 del self._occupied[position]
 
     def _granted(self, term: LeaderTerm) -> tuple[list[int], list[int], list[int]]:
@@ -123,17 +126,16 @@ class Sampling:
             news, machine = host.tubo.news, context.machines[host.machine.index]
             if news is None or machine.standing != "up":
                 continue
+            for app, unit, count in news.untold():
+                _add(free, context.scheduler.vector_on(machine.index, app, unit), count)
             way = news.under_way
-            on_way = [(one.app, one.unit, one.count) for one in way.freed] if way and way.seq > machine.heard else []
-            untold = news.untold()
-            if not on_way and not untold:
+            if way is None or way.seq <= machine.heard:
                 continue
-            vectors = {(app, unit): vector for app, unit, vector, *_ in context.scheduler.on_machine(machine.index)}
-            for app, unit, count in (*on_way, *untold):
-                _add(free, vectors.get((app, unit), ()), count)
-            if way is not None and (way.machine, way.seq) in waiting:
-                for app, unit, count in on_way:
-                    _add(told, vectors.get((app, unit), ()), count)
+            for one in way.freed:
+                vector = context.scheduler.vector_on(machine.index, one.app, one.unit)
+                _add(free, vector, one.count)
+                if (way.machine, way.seq) in waiting:
+                    _add(told, vector, one.count)
         return told, free
 
     def tell_open(self) -> None:
@@ -160,19 +162,21 @@ class Sampling:
                 at_tubo, held = (unit.allowed + unit.returning, unit.held) if unit is not None else (0, 0)
                 self._sim.emit(MachineBooked(host.machine.name, *key, counted.get(key, 0), at_tubo, held))
 
-    def _processes(self, width: int) -> tuple[list[int], list[int], list[int]]:
-        """Resources: what all processes hold, what those hold that are being ended, and what Tubos allow applications."""
-        used, ending, allowed = [0] * width, [0] * width, [0] * width
+    def _resources(self, counts: Mapping[Vector, int]) -> list[int]:
+        """The resources of so many processes of each vector."""
+        amounts = [0] * len(self._names)
+        for vector, count in counts.items():
+            _add(amounts, vector, count)
+        return amounts
+
+    def _allowed(self) -> list[int]:
+        """The resources that Tubos allow applications. It looks at all of them, but only while no FuxiMaster serves."""
+        allowed = [0] * len(self._names)
         for host in map(self._hosts.__getitem__, self._occupied):
             for app in host.table.live:
                 for unit in app.units.values():
-                    if unit.held:
-                        _add(used, unit.vector, unit.held)
-                    if unit.ending and unit.number:
-                        _add(ending, unit.vector, unit.ending)
-                    if unit.allowed or unit.returning:
-                        _add(allowed, unit.vector, unit.allowed + unit.returning)
-        return used, ending, allowed
+                    _add(allowed, unit.vector, unit.allowed + unit.returning)
+        return allowed
 
     def _quota(self, term: LeaderTerm) -> None:
         scheduler = term.core.context.scheduler

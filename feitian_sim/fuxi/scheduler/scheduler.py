@@ -278,6 +278,12 @@ class Scheduler:
             for unit in self._accounting.machines[machine].units
         ]
 
+    def vector_on(self, machine: int, app: str, unit: int) -> Vector:
+        """The resources of one process of a unit; empty unless the unit is on this machine."""
+        context = self._apps.get(app)
+        of = None if context is None else context.units.get(unit)
+        return of.shape.vector if of is not None and of in self._accounting.machines[machine].units else ()
+
     def waiting(self) -> Iterator[tuple[str, int, int, int]]:
         """Waiting units: application, unit, how many, since when."""
         for unit in self._tree.waiting():

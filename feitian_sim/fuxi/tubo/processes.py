@@ -57,7 +57,7 @@ class Processes:
         """Start waiting processes, as far as they are allowed."""
         while unit.waiting and unit.held < unit.allowed + unit.returning:
             process = unit.waiting.popleft()
-            unit.held += 1
+            unit.add_held(1)
             process.state = STARTING
             process.allowed_ns = now_ns
             self._effects.append(Start(process))
@@ -109,7 +109,7 @@ class Processes:
                 self.news.master_ended(process, why)
         elif process.state in (STARTING, RUNNING):
             process.state = ENDING
-            process.unit.ending += 1
+            process.unit.add_ending(1)
             process.why = why
             self._effects.append(Kill(process))
         elif process.state == ENDING and why == "ended":
@@ -126,7 +126,7 @@ class Processes:
     def _drop(self, process: Process) -> None:
         """Remove a process that is gone, or was never started."""
         if process.state == ENDING:
-            process.unit.ending -= 1
+            process.unit.add_ending(-1)
         process.state = GONE
         app = process.app
         if process is app.master:

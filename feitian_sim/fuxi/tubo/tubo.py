@@ -92,7 +92,7 @@ class Tubo(Processes):
     def _changed(self, change: Allowance, now_ns: int, grace_ns: int) -> None:
         app = self.table.app(change.app)
         unit = app.unit(change.unit, change.vector)
-        unit.vector = change.vector
+        unit.resize(change.vector)
         self._effects.append(TakenIn(change.app, change.unit, change.delta))
         if change.delta > 0:
             unit.allowed += change.delta
