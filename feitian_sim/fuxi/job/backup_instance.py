@@ -24,6 +24,6 @@ def stragglers(table: InstanceTable, config: BackupConfig, normal_runtime_ns: in
         return []
     mean_ns = table.finished_ns / table.finished
     limit_ns = max(int(config.factor * mean_ns), normal_runtime_ns)
-    running = np.flatnonzero(table.state == RUNNING)
-    late: list[int] = running[now_ns - table.began_ns[running] > limit_ns].tolist()
+    running = table.with_state(RUNNING)
+    late: list[int] = running[now_ns - np.asarray(table.began_ns)[running] > limit_ns].tolist()
     return late

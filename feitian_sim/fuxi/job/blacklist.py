@@ -63,6 +63,15 @@ class Blacklist:
         avoided = self._by_instance.get((task, instance), {})
         return machine not in avoided or 2 * len({*avoided, *self.of(task)}) >= self._machines
 
+    def concerns_instances(self, task: int, machine: int) -> bool:
+        """Whether an instance of the task may have failed on a machine; if not, :meth:`may_run` is true for all."""
+        return (task, machine) in self._failed
+
+    @property
+    def is_empty(self) -> bool:
+        """Whether nothing has failed anywhere."""
+        return not self._failed and not self.job
+
     def avoids(self, task: int, machine: int) -> bool:
         """Whether no instance of the task should run on a machine."""
         return machine in self.job or machine in self._by_task.get(task, ())

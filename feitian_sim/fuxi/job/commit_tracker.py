@@ -9,12 +9,13 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from feitian_sim.fuxi.job.instance_table import COMMITTED, ENDED
+from feitian_sim.fuxi.job.effects import Piece
+from feitian_sim.fuxi.job.instance_table import COMMITTED, ENDED, RUNNING, WAITING
 from feitian_sim.fuxi.job.snapshot import Snapshot, TaskRecord
 from feitian_sim.fuxi.job.task_master import TaskMaster
 
-#: Task, instance, machine, attempt, worker.
-_Entry = tuple[int, int, int, int, int]
+#: A result: its piece of work, its machine and its worker.
+_Entry = tuple[Piece, int, int]
 
 
 class OutputReferences:
@@ -67,7 +68,8 @@ class CommitTracker:
         self._ended[task, instance] = worker
         self.dirty = True
         table = self._tasks[task].table
-        self.is_urgent |= table.done == table.count
+        if not table.by_state[RUNNING] and not table.by_state[WAITING]:
+            self.is_urgent = True
 
     def lost(self) -> None:
         """The output of a committed instance is lost."""
@@ -83,8 +85,7 @@ class CommitTracker:
         for (number, instance), worker in ended.items():
             table = self._tasks[number].table
             if table.state[instance] == ENDED:
-                entry = (number, instance, int(table.machine[instance]), int(table.attempt[instance]), worker)
-                self._under_way.append(entry)
+                self._under_way.append(((number, instance, table.attempt[instance]), table.machine[instance], worker))
         return Snapshot(
             self._attempt,
             self._number,
@@ -99,9 +100,9 @@ class CommitTracker:
         table = task.table
         has_place = task.leaves_local and is_needed
         return TaskRecord(
-            table.state >= ENDED,
-            table.machine.astype(np.int64) if has_place else None,
-            table.attempt.astype(np.int64) if task.plan.output_path else None,
+            np.asarray(table.state) >= ENDED,
+            np.array(table.machine, dtype=np.int64) if has_place else None,
+            np.array(table.attempt, dtype=np.int64) if task.plan.output_path else None,
         )
 
     def saved(self) -> list[_Entry]:
@@ -109,13 +110,12 @@ class CommitTracker:
         under_way, self._under_way = self._under_way, []
         committed: list[_Entry] = []
         for entry in under_way:
-            number, instance, machine, attempt, _ = entry
+            (number, instance, attempt), machine, _ = entry
             table = self._tasks[number].table
-            if table.state[instance] != ENDED or (table.machine[instance], table.attempt[instance]) != (machine, attempt):
-                continue
-            table.move(instance, COMMITTED)
-            self.changes += 1
-            committed.append(entry)
+            if table.state[instance] == ENDED and table.machine[instance] == machine and table.attempt[instance] == attempt:
+                table.move(instance, COMMITTED)
+                committed.append(entry)
+        self.changes += len(committed)
         return committed
 
     def restore(self, snapshot: Snapshot) -> None:
@@ -124,11 +124,11 @@ class CommitTracker:
         for task, record in zip(self._tasks, snapshot.tasks, strict=True):
             table = task.table
             done = np.flatnonzero(record.done)
-            table.state[done] = COMMITTED
+            np.asarray(table.state)[done] = COMMITTED
             table.by_state = np.bincount(table.state, minlength=4).tolist()
             if record.machines is not None:
-                table.machine[done] = record.machines[done]
+                np.asarray(table.machine)[done] = record.machines[done]
             if record.attempts is not None:
-                table.attempt[done] = record.attempts[done]
+                np.asarray(table.attempt)[done] = record.attempts[done]
             task.was_started = task.was_started or bool(len(done))
             task.was_ended = task.is_done

@@ -1,10 +1,15 @@
-"""A task's instances, one row each in numpy arrays: state, machine, worker and times.
+"""A task's instances, one row each in arrays: state, machine, worker and times.
 
 An instance *waits*, *runs*, has *ended* (there is a result) and is *committed* (in the snapshot). It waits again when
 all its attempts have failed, or when its output is lost while a consumer needs it.
+
+The columns are arrays of the standard library, whose single entries are plain integers and quick to reach.
+``np.asarray(column)`` is a view of all rows.
 """
 
 from __future__ import annotations
+
+from array import array
 
 import numpy as np
 import numpy.typing as npt
@@ -21,17 +26,17 @@ class InstanceTable:
 
     def __init__(self, instances: int, first_attempt: int) -> None:
         self.count = instances
-        self.state = np.zeros(instances, dtype=np.int8)
+        self.state = array("b", [WAITING]) * instances
         #: The machine on which the valid attempt runs, or on which its output is.
-        self.machine = np.full(instances, NONE, dtype=np.int32)
+        self.machine = array("i", [NONE]) * instances
         #: The worker that runs it. Workers of backups are stored elsewhere, since there are few.
-        self.worker = np.full(instances, NONE, dtype=np.int64)
+        self.worker = array("q", [NONE]) * instances
         #: Number of the attempt that was begun last, then of the one whose result counts.
-        self.attempt = np.full(instances, first_attempt, dtype=np.int32)
+        self.attempt = array("i", [first_attempt]) * instances
         #: Number of the attempt that was begun last; no number is used twice.
-        self.begun = np.full(instances, first_attempt, dtype=np.int32)
-        self.failures = np.zeros(instances, dtype=np.int16)
-        self.began_ns = np.zeros(instances, dtype=np.int64)
+        self.begun = array("i", [first_attempt]) * instances
+        self.failures = array("h", [0]) * instances
+        self.began_ns = array("q", [0]) * instances
         self.by_state = [instances, 0, 0, 0]
         #: Successful attempts: their number, and the sum of their times.
         self.finished = 0
@@ -65,11 +70,15 @@ class InstanceTable:
 
     def has_result_of(self, instance: int, attempt: int) -> bool:
         """Whether the valid result of an instance is that of an attempt."""
-        return bool(self.state[instance] >= ENDED and self.attempt[instance] == attempt)
+        return self.state[instance] >= ENDED and self.attempt[instance] == attempt
 
     def on(self, machine: int) -> Ints:
         """The instances whose output is on a machine."""
-        return np.flatnonzero((self.machine == machine) & (self.state >= ENDED))
+        return np.flatnonzero((np.asarray(self.machine) == machine) & (np.asarray(self.state) >= ENDED))
+
+    def with_state(self, state: int) -> Ints:
+        """The instances in a state."""
+        return np.flatnonzero(np.asarray(self.state) == state)
 
     def finish(self, duration_ns: int) -> None:
         """An attempt has succeeded after this time."""

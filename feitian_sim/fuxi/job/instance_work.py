@@ -88,13 +88,11 @@ class InstanceWork:
         """Run on a worker."""
         if self.splits or self.offers or self.task.streams or self.output_bytes:
             _Run(self, context, done).start()
+        # Most instances of traces read and write nothing, so there is no state to keep.
+        elif self.failure:
+            context.compute(self.compute_ns, done, False, self.failure, None)
         else:
-            self._compute_only(context, done)
-
-    def _compute_only(self, context: WorkContext, done: Done) -> None:
-        """For most instances of traces: they read and write nothing, so there is no state to keep."""
-        output = InstanceOutput(0, 0, self.compute_ns, 0)
-        context.compute(self.compute_ns, done, not self.failure, self.failure, None if self.failure else output)
+            context.compute(self.compute_ns, done, True, "", InstanceOutput(0, 0, self.compute_ns, 0))
 
 
 class _Run:

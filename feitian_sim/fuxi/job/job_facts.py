@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Iterable, Sequence
-
-import numpy as np
 
 from feitian_sim.fuxi.job.data_program import DataProgram
 from feitian_sim.fuxi.job.effects import Attempt, Effects
@@ -54,7 +53,7 @@ class JobRecorder:
         self._measured = 0
         self._overhead_ns = 0
         # For each task: instances measured, and their times to read, compute and write.
-        self._phases: dict[int, list[int]] = {}
+        self._phases: defaultdict[int, list[int]] = defaultdict(lambda: [0, 0, 0, 0])
         # Computing times of the instances that run on data: what the core plans with is an estimate.
         self._computed: dict[int, dict[int, int]] = {
             number: {} for number, task in enumerate(core.plan.tasks) if isinstance(task.program, DataProgram)
@@ -92,7 +91,7 @@ class JobRecorder:
 
     def _emit_restored(self) -> None:
         for task in self._core.tasks:
-            for instance in np.flatnonzero(task.table.state == COMMITTED).tolist():
+            for instance in task.table.with_state(COMMITTED).tolist():
                 self._sim.emit(InstanceRestored(self._app, self._core.attempt, task.number, instance))
 
     def ready(self, workers: Iterable[int]) -> None:
@@ -103,19 +102,19 @@ class JobRecorder:
                 self._started += 1
                 self._start_ns += self._sim.now - asked_ns
 
-    def _add_phases(self, one: Attempt, output: InstanceOutput) -> None:
+    def _add_phases(self, number: int, instance: int, held_ns: int, output: InstanceOutput) -> None:
         """Add the times of a successful attempt to those of its task."""
         read_ns, compute_ns, write_ns = output.read_ns, output.compute_ns, output.write_ns
-        sums = self._phases.setdefault(one.task, [0, 0, 0, 0])
+        sums = self._phases[number]
         sums[0] += 1
         sums[1] += read_ns
         sums[2] += compute_ns
         sums[3] += write_ns
-        if one.task in self._computed:
-            self._computed[one.task][one.instance] = compute_ns
-        if one.held_ns >= 0:
+        if number in self._computed:
+            self._computed[number][instance] = compute_ns
+        if held_ns >= 0:
             self._measured += 1
-            self._overhead_ns += one.held_ns - read_ns - compute_ns - write_ns
+            self._overhead_ns += held_ns - read_ns - compute_ns - write_ns
 
     def effects(self, effects: Effects) -> None:
         """The core has made decisions."""
@@ -152,18 +151,17 @@ class JobRecorder:
     def _attempts(self, attempts: Iterable[Attempt]) -> None:
         facts = self._sim.facts
         ended, phases = facts.wants(InstanceEnded), facts.wants(InstancePhases)
-        for one in attempts:
-            task = self._core.tasks[one.task].plan.name
-            output = one.output
+        for number, instance, attempt, place, began_ns, ok, backup, why, ended_ns, held_ns, output in attempts:
+            task = self._core.tasks[number].plan.name
             if isinstance(output, InstanceOutput):
-                self._add_phases(one, output)
+                self._add_phases(number, instance, held_ns, output)
                 if phases:
                     times = (output.read_ns, output.compute_ns, output.write_ns)
-                    self._sim.emit(InstancePhases(self._app, task, one.instance, *times))
+                    self._sim.emit(InstancePhases(self._app, task, instance, *times))
             if ended:
-                machine = self._machines[one.machine].name
-                what = (one.instance, one.attempt, machine, one.began_ns, one.ok, one.backup, one.why)
-                facts.emit_at(one.ended_ns, InstanceEnded(self._app, task, *what))
+                machine = self._machines[place].name
+                told = InstanceEnded(self._app, task, instance, attempt, machine, began_ns, ok, backup, why)
+                facts.emit_at(ended_ns, told)
 
     def ended(self, ok: bool, why: str, snapshots: int) -> None:
         """The job has ended."""

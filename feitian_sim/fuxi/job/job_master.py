@@ -192,7 +192,7 @@ class JobMaster:
         task = self.tasks[number]
         for instance in task.table.on(machine).tolist():
             if task.table.state[instance] == COMMITTED:
-                self.effects.lost.append((number, instance, int(task.table.attempt[instance])))
+                self.effects.lost.append((number, instance, task.table.attempt[instance]))
             task.again(instance)
             self.commits.lost()
         self.pool.touched[number] = None
@@ -257,37 +257,43 @@ class JobMaster:
 
     def results(self, machine: int, results: Iterable[Result], now_ns: int) -> None:
         """Instances have ended."""
+        pool = self.pool
         for result in results:
             number, instance, attempt = result.piece
             task = self.tasks[number]
-            worker = self.pool.workers.get(result.worker)
-            has_it = worker is not None and worker.instance == instance and worker.attempt == attempt
-            if not has_it and task.table.has_result_of(instance, attempt):
-                # Reported again, since an answer was lost. The result is kept until it is committed.
-                if task.table.state[instance] == COMMITTED:
-                    self.effects.forget.setdefault(machine, []).append(result.piece)
-                continue
-            backup = has_it and task.backups.get(instance) == result.worker
+            worker = pool.workers.get(result.worker)
             # The JobMaster's time counts, but within a batch it hears of all results at once.
             ended_ns = result.ended_ns if worker is not None and worker.ahead else now_ns
-            held_ns = ended_ns - worker.given_ns if worker is not None and has_it else -1
-            if result.ok:
-                if has_it and task.table.state[instance] < ENDED:
+            if worker is not None and worker.instance == instance and worker.attempt == attempt:
+                backup, held_ns = task.backups.get(instance) == worker.number, ended_ns - worker.given_ns
+                if result.ok and task.table.state[instance] < ENDED:
                     task.table.finish(held_ns)
-                self._ended_well(task, machine, result, worker if has_it else None, now_ns)
+            elif task.table.has_result_of(instance, attempt):
+                # Reported again, since an answer was lost. The result is kept until it is committed.
+                if task.table.state[instance] == COMMITTED:
+                    pool.effects.forget.setdefault(machine, []).append(result.piece)
+                continue
             else:
-                self._ended_badly(task, machine, result, worker if has_it else None, now_ns)
-            ended = (machine, result.began_ns, result.ok, backup, result.why, ended_ns, held_ns, result.output)
-            self.effects.attempts.append(Attempt(number, instance, attempt, *ended))
-            if worker is not None and has_it and worker.number in self.pool.workers:
-                if task.next_of_batch(worker, ended_ns):
+                # No worker of this JobMaster runs that attempt.
+                worker, backup, held_ns = None, False, -1
+            if result.ok:
+                self._ended_well(task, machine, result, worker, now_ns)
+            else:
+                self._ended_badly(task, machine, result, worker, now_ns)
+            began_ns, ok, why, output = result.began_ns, result.ok, result.why, result.output
+            pool.effects.attempts.append(
+                Attempt(number, instance, attempt, machine, began_ns, ok, backup, why, ended_ns, held_ns, output)
+            )
+            if worker is not None and worker.number in pool.workers:
+                if worker.ahead:
+                    task.next_of_batch(worker, ended_ns)
                     continue
                 worker.given_ns = now_ns
-                if self.pool.feed(worker, now_ns) and not task.asked:
+                if pool.feed(worker, now_ns) and not task.asked:
                     # As many workers as before, and none is requested: nothing to adjust.
                     continue
-            self.pool.touched[number] = None
-        self.pool.settle(now_ns)
+            pool.touched[number] = None
+        pool.settle(now_ns)
 
     def _ended_well(self, task: TaskMaster, machine: int, result: Result, worker: Worker | None, now_ns: int) -> None:
         _, instance, attempt = result.piece
@@ -300,13 +306,15 @@ class JobMaster:
             return
         if worker is not None:
             worker.instance = NONE
-        others: list[Worker] = []
-        if worker is None or instance in task.backups:
-            others = [other for other in task.others_at(instance) if other is not worker]
+        others: Sequence[Worker] = ()
         backup = task.backups.get(instance)
-        task.waiting.discard(instance)
-        task.late.pop(instance, None)
-        task.backups.pop(instance, None)
+        if worker is None or backup is not None:
+            others = [other for other in task.others_at(instance) if other is not worker]
+            task.backups.pop(instance, None)
+        if table.state[instance] == WAITING:
+            task.waiting.discard(instance)
+        if task.late:
+            task.late.pop(instance, None)
         table.move(instance, ENDED)
         table.worker[instance], table.machine[instance], table.attempt[instance] = NONE, machine, attempt
         self.commits.ended(task.number, instance, result.worker)
@@ -343,7 +351,7 @@ class JobMaster:
         task.table.failures[instance] += 1
         if self._blacklist.instance_failed(task.number, instance, machine):
             self._avoid(task.number, machine, "instances fail")
-        times = int(task.table.failures[instance])
+        times = task.table.failures[instance]
         if times >= self._config.attempts and task.table.state[instance] < ENDED:
             self.pool.end(False, f"instance {instance} of task {task.plan.name} failed {times} times: {why}")
 
@@ -383,21 +391,28 @@ class JobMaster:
     def next_look_ns(self, now_ns: int) -> int | None:
         """The time at which to call :meth:`wake`; None while no decision depends on the time."""
         if self._look_ns is None and not self.is_over and not self.pool.is_held:
-            if any(task.may_have_stragglers for task in self.tasks) or self.streams.must_be_watched:
+            if self._must_look():
                 self._look_ns = now_ns + self._config.backup.check_every
             if self._config.worker_idle and any(task.idle for task in self.tasks):
                 idle_ns = now_ns + self._config.worker_idle
                 self._look_ns = idle_ns if self._look_ns is None else min(self._look_ns, idle_ns)
         return self._look_ns
 
+    def _must_look(self) -> bool:
+        for task in self.tasks:
+            if task.may_have_stragglers:
+                return True
+        return self.streams.must_be_watched
+
     def saved(self, now_ns: int) -> None:
         """The last snapshot is durable: its results are committed."""
-        for number, instance, machine, attempt, worker in self.commits.saved():
-            self.effects.committed.append((number, instance, attempt))
+        effects = self.effects
+        for piece, machine, worker in self.commits.saved():
+            effects.committed.append(piece)
             if worker in self.pool.workers:
                 # The worker may forget its result.
-                self.effects.forget.setdefault(machine, []).append((number, instance, attempt))
-            self.pool.touched[number] = None
+                effects.forget.setdefault(machine, []).append(piece)
+            self.pool.touched[piece[0]] = None
         for number in list(self.pool.touched):
             task = self.tasks[number]
             if task.is_done and not task.was_ended:

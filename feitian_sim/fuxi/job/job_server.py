@@ -190,7 +190,7 @@ class JobServer(AppMasterServer):
         message: Results = call.message
         if message.unbegun:
             self.core.handed_back(message.unbegun, self._sim.now)
-        workers = list(dict.fromkeys(result.worker for result in message.results))
+        workers = list({result.worker: None for result in message.results})
         self._reported(Report(call, message.machine, workers), "results", message.results)
 
     def _reported(self, report: Report, method: str, *args: Any) -> None:
@@ -275,7 +275,7 @@ class JobServer(AppMasterServer):
             output_file(task.plan.output_path, (task.number, instance, attempt))
             for task in self.core.tasks
             if task.plan.output_path
-            for instance, attempt in enumerate(task.table.attempt.tolist())
+            for instance, attempt in enumerate(task.table.attempt)
         ]
         why = yield from committer.commit(self._host, files)
         self._end(not why, why)

@@ -11,6 +11,8 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Literal
 
 Near = Literal["machine", "rack", "any"]
+#: The test of whether an instance may be taken; None: all may.
+May = Callable[[int], bool] | None
 
 
 class PendingInstances:
@@ -38,23 +40,23 @@ class PendingInstances:
 
     def add(self, instances: Iterable[int]) -> None:
         """Append instances that wait from now on."""
-        for instance in instances:
-            if instance not in self._waits:
-                self._waits[instance] = None
-                self._line_up(instance, first=False)
+        new = [instance for instance in instances if instance not in self._waits]
+        self._waits.update(dict.fromkeys(new))
+        self._order.extend(new)
+        for instance in new if self._places else ():
+            self._line_up(instance, first=False)
 
     def put_back(self, instance: int) -> None:
         """Put an instance that must run again before the others, since a consumer may already wait for it."""
         if instance not in self._waits:
             self._waits[instance] = None
+            self._order.appendleft(instance)
             self._line_up(instance, first=True)
 
     def _line_up(self, instance: int, *, first: bool) -> None:
-        (self._order.appendleft if first else self._order.append)(instance)
-        if not self._places:
-            return
+        """Enter an instance in the lists of the machines and racks with its input."""
         racks: dict[int, None] = {}
-        for machine in self._places[instance]:
+        for machine in self.places_of(instance):
             line = self._by_machine.setdefault(machine, deque())
             (line.appendleft if first else line.append)(instance)
             racks[self._racks[machine]] = None
@@ -62,19 +64,23 @@ class PendingInstances:
             line = self._by_rack.setdefault(rack, deque())
             (line.appendleft if first else line.append)(instance)
 
-    def take(self, machine: int, may: Callable[[int], bool]) -> tuple[int, Near] | None:
+    def take(self, machine: int, may: May) -> tuple[int, Near] | None:
         """The instance for a worker on a machine, and how near its input is; None if no instance may run there."""
         if not self._waits:
             return None
         if self._places:
             line = self._by_machine.get(machine)
-            if line is not None and (found := self._first(line, may)) is not None:
-                return found, "machine"
+            if line is not None and (found := self._first(line, 1, may)):
+                return found[0], "machine"
             line = self._by_rack.get(self._racks[machine])
-            if line is not None and (found := self._first(line, may)) is not None:
-                return found, "rack"
-        found = self._first(self._order, may)
-        return None if found is None else (found, "any")
+            if line is not None and (found := self._first(line, 1, may)):
+                return found[0], "rack"
+        found = self._first(self._order, 1, may)
+        return (found[0], "any") if found else None
+
+    def take_oldest(self, count: int, may: May) -> list[int]:
+        """Up to ``count`` instances, those that have waited longest."""
+        return self._first(self._order, count, may)
 
     def places_of(self, instance: int) -> Sequence[int]:
         """The machines with an instance's input."""
@@ -88,19 +94,21 @@ class PendingInstances:
         """Remove an instance that does not wait any more."""
         self._waits.pop(instance, None)
 
-    def _first(self, line: deque[int], may: Callable[[int], bool]) -> int | None:
+    def _first(self, line: deque[int], count: int, may: May) -> list[int]:
         passed: list[int] = []
-        found = None
-        while line:
+        found: list[int] = []
+        while line and count > 0:
             instance = line.popleft()
             if instance not in self._waits:
                 continue
-            if may(instance):
+            if may is None or may(instance):
                 del self._waits[instance]
-                found = instance
-                break
-            passed.append(instance)
-        line.extendleft(reversed(passed))
+                found.append(instance)
+                count -= 1
+            else:
+                passed.append(instance)
+        if passed:
+            line.extendleft(reversed(passed))
         return found
 
     def preferences(self, most: int, every_replica: bool = False) -> dict[int, int]:

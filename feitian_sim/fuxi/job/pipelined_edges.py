@@ -39,7 +39,7 @@ class PipelinedEdges:
     @property
     def must_be_watched(self) -> bool:
         """Whether decisions depend on the time."""
-        return bool(self.starving) or any(self._is_short(number) for number in self._consumers)
+        return bool(self._consumers) and (bool(self.starving) or any(map(self._is_short, self._consumers)))
 
     def look(self, now_ns: int) -> list[Worker]:
         """The workers of consumers that must stop for their producers."""

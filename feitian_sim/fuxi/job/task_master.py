@@ -6,8 +6,10 @@ Pure. It is a child of the JobMaster, which passes events to it and sends its re
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from itertools import chain
+
+import numpy as np
 
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.backup_instance import may_have_stragglers, stragglers
@@ -110,17 +112,18 @@ class TaskMaster:
 
     def fill(self) -> None:
         """Let all instances wait that have no result and no worker."""
-        state, worker = self.table.state, self.table.worker
-        self.waiting.add(i for i in range(self.table.count) if state[i] == WAITING and worker[i] == NONE)
+        waiting = self.table.with_state(WAITING)
+        self.waiting.add(waiting[np.asarray(self.table.worker)[waiting] == NONE].tolist())
 
     # Workers
 
     def needed(self) -> int:
         """The number of workers that it can use."""
-        running = self.table.running + len(self.backups) - self.ahead
+        by_state = self.table.by_state
+        running = by_state[RUNNING] + len(self.backups) - self.ahead
         if not self.ready:
             return running
-        wanted = running + self.table.waiting + len(self.late)
+        wanted = running + by_state[WAITING] + len(self.late)
         return min(wanted, self.plan.workers) if self.plan.workers else wanted
 
     def granted(self, machine: int, count: int) -> None:
@@ -137,7 +140,7 @@ class TaskMaster:
         """The instance for a worker on this machine, and whether it is a backup."""
         if not self.ready or self._blacklist.avoids(self.number, machine):
             return None
-        taken = self.waiting.take(machine, lambda instance: self._blacklist.may_run(self.number, instance, machine))
+        taken = self.waiting.take(machine, self._may_run_on(machine))
         if taken is not None:
             if self.waiting.has_places:
                 self.near[taken[1]] += 1
@@ -147,6 +150,12 @@ class TaskMaster:
                 del self.late[instance]
                 return instance, True
         return None
+
+    def _may_run_on(self, machine: int) -> Callable[[int], bool] | None:
+        """The test of whether an instance may run on a machine; None if all may."""
+        if not self._blacklist.concerns_instances(self.number, machine):
+            return None
+        return lambda instance: self._blacklist.may_run(self.number, instance, machine)
 
     def begin(self, worker: Worker, instance: int, *, backup: bool, now_ns: int) -> int:
         """Give an instance to a worker; returns the number of the attempt."""
@@ -164,7 +173,7 @@ class TaskMaster:
 
     def _new_attempt(self, instance: int) -> int:
         table = self.table
-        attempt = int(table.begun[instance]) + 1
+        attempt = table.begun[instance] + 1
         table.begun[instance] = table.attempt[instance] = attempt
         return attempt
 
@@ -186,24 +195,20 @@ class TaskMaster:
             return {}
         mean_ns = table.finished_ns // table.finished
         most = min(len(waiting) // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
-        for place in range(1, most):
-            taken = waiting.take(worker.machine, lambda one: self._blacklist.may_run(self.number, one, worker.machine))
-            if taken is None:
-                break
+        for instance in waiting.take_oldest(most - 1, self._may_run_on(worker.machine)):
             # Until it really begins, an instance is no straggler.
-            worker.ahead[taken[0]] = self._run_on(worker, taken[0], now_ns + place * mean_ns)
+            now_ns += mean_ns
+            worker.ahead[instance] = self._run_on(worker, instance, now_ns)
         self.ahead += len(worker.ahead)
         return worker.ahead
 
-    def next_of_batch(self, worker: Worker, began_ns: int) -> bool:
-        """A worker has ended its instance: it runs the next one of its batch since then. Returns whether there is one."""
-        for instance, attempt in worker.ahead.items():
-            self.take_ahead(worker, instance)
-            self.attempts_begun += 1
-            worker.instance, worker.attempt, worker.given_ns = instance, attempt, began_ns
-            self.table.began_ns[instance] = began_ns
-            return True
-        return False
+    def next_of_batch(self, worker: Worker, began_ns: int) -> None:
+        """A worker has ended its instance: it runs the next one of its batch since then."""
+        worker.instance = instance = next(iter(worker.ahead))
+        worker.attempt = worker.ahead.pop(instance)
+        worker.given_ns = self.table.began_ns[instance] = began_ns
+        self.ahead -= 1
+        self.attempts_begun += 1
 
     def take_ahead(self, worker: Worker, instance: int) -> None:
         """An instance does not wait in a worker's batch any more."""
@@ -259,7 +264,7 @@ class TaskMaster:
 
     def others_at(self, instance: int) -> list[Worker]:
         """The workers that run the instance."""
-        numbers = (int(self.table.worker[instance]), self.backups.get(instance, NONE))
+        numbers = (self.table.worker[instance], self.backups.get(instance, NONE))
         return [self.workers[number] for number in numbers if number in self.workers]
 
     # Requests
@@ -275,6 +280,8 @@ class TaskMaster:
 
     def avoid_changed(self) -> tuple[int, ...] | None:
         """The machines to avoid, if they have changed since the last call."""
+        if not self._refused and not self._avoid_sent and self._blacklist.is_empty:
+            return None
         # An instance that waits now may run on a machine that was refused before.
         for machine in [one for one in self._refused if self._is_of_use(one)]:
             del self._refused[machine]

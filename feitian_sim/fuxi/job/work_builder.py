@@ -57,6 +57,10 @@ class WorkBuilder:
             )
             for task in core.tasks
         ]
+        # Programs by their task's number. Testing for a protocol costs more than building a work, so it is done once.
+        programs = [(task.number, task.plan.program) for task in core.tasks if task.plan.program is not None]
+        self._on_data = {number: program for number, program in programs if isinstance(program, DataProgram)}
+        self._may_fail = {number: program for number, program in programs if isinstance(program, MayFail)}
 
     def _streams(self, number: int) -> tuple[StreamInput, ...]:
         edges = self._core.tasks[number].plan.edges
@@ -66,9 +70,36 @@ class WorkBuilder:
 
     def work(self, order: Order) -> InstanceWork:
         """The work of an attempt of an instance."""
-        task = self._core.tasks[order.task]
-        sizes, instance = task.sizes, order.instance
+        _, _, number, instance, attempt, _ = order
+        task = self._core.tasks[number]
+        sizes = task.sizes
         splits = sizes.splits[instance] if sizes.splits else ()
+        offers: tuple[Offer, ...] = ()
+        reads: tuple[DataRead, ...] = ()
+        if task.plan.edges:
+            files, offers, reads = self._behind_barriers(number, instance)
+            splits += files
+        data = None
+        if number in self._on_data:
+            data = DataWork(self._on_data[number], sizes.sights[instance], reads, self._contents)
+        return InstanceWork(
+            (number, instance, attempt),
+            self._inputs[number],
+            sizes.compute_ns.item(instance),
+            sizes.output_bytes.item(instance),
+            splits,
+            offers,
+            self._failure(order) if task.plan.failure_ratio or number in self._may_fail else "",
+            sizes.input_bytes.item(instance),
+            data,
+        )
+
+    def _behind_barriers(
+        self, number: int, instance: int
+    ) -> tuple[tuple[Split, ...], tuple[Offer, ...], tuple[DataRead, ...]]:
+        """What an instance reads of tasks that have ended: files in Pangu, outputs on machines, and its part of these."""
+        task = self._core.tasks[number]
+        files: tuple[Split, ...] = ()
         offers: tuple[Offer, ...] = ()
         reads: tuple[DataRead, ...] = ()
         for place, edge in enumerate(task.plan.edges):
@@ -76,25 +107,11 @@ class WorkBuilder:
                 continue
             source = self._core.tasks[edge.source]
             if source.plan.output_path:
-                splits += self._files(edge, instance, task.table.count)
+                files += self._files(edge, instance, task.table.count)
             elif source.leaves_local:
-                offers += (self._offer(order.task, place, instance, 0),)
+                offers += (self._offer(number, place, instance, 0),)
                 reads += (self._read(edge, instance, task.table.count),)
-        program = task.plan.program
-        data = None
-        if isinstance(program, DataProgram):
-            data = DataWork(program, sizes.sights[instance], reads, self._contents)
-        return InstanceWork(
-            order.piece,
-            self._inputs[order.task],
-            int(sizes.compute_ns[instance]),
-            int(sizes.output_bytes[instance]),
-            splits,
-            offers,
-            self._failure(order),
-            int(sizes.input_bytes[instance]),
-            data,
-        )
+        return files, offers, reads
 
     def _read(self, edge: EdgePlan, instance: int, consumers: int) -> DataRead:
         """What an instance reads of each output along an edge."""
@@ -106,8 +123,8 @@ class WorkBuilder:
     def _failure(self, order: Order) -> str:
         """The error with which an attempt will fail; empty when it will not."""
         task = self._core.tasks[order.task]
-        program, share = task.plan.program, task.plan.failure_ratio
-        if program is not None and isinstance(program, MayFail):
+        program, share = self._may_fail.get(order.task), task.plan.failure_ratio
+        if program is not None:
             said = failure(program, task.sizes.sights[order.instance], order.attempt)
             if said:
                 return said
@@ -126,7 +143,7 @@ class WorkBuilder:
             parts, part = _parts(edge, instance, producer, source.table.count, consumers)
             begin, end = size * part // parts, size * (part + 1) // parts
             if end > begin:
-                attempt = int(source.table.attempt[producer])
+                attempt = source.table.attempt[producer]
                 path = output_file(source.plan.output_path, (edge.source, producer, attempt))
                 found.append(Split(path, begin, end - begin))
         return tuple(found)
@@ -161,7 +178,7 @@ class WorkBuilder:
         if shared and key in self._offers:
             return self._offers[key]
         first, last = sources_of(edge, instance, source.table.count, task.table.count)
-        there = np.flatnonzero(source.table.state[first:last] == COMMITTED) + first
+        there = np.flatnonzero(np.asarray(source.table.state)[first:last] == COMMITTED) + first
         if have:
             there = there[~_bits(have, source.table.count)[there]]
         sizes = source.sizes.output_bytes[there]
@@ -170,7 +187,7 @@ class WorkBuilder:
         elif edge.pattern == "one-to-one" and source.table.count < task.table.count:
             parts, _ = _parts(edge, instance, first, source.table.count, task.table.count)
             sizes = sizes // parts
-        offer = Offer(self._app, edge.source, there, source.table.machine[there].astype(np.int64), sizes)
+        offer = Offer(self._app, edge.source, there, np.asarray(source.table.machine)[there].astype(np.int64), sizes)
         if shared:
             self._offers[key] = offer
         return offer

@@ -111,11 +111,14 @@ class WorkerCalls(MachineCalls):
 
     def _next_work(self, machine: str, workers: Sequence[int]) -> Assign:
         work: list[tuple[int, Work]] = []
+        batch_ns = 0
         for number in workers:
             worker = self.workers.get(number)
             if worker is not None:
-                work += [(number, one) for one in worker.works if worker.has(*one.piece[1:])]
-        batch_ns = self._batch_ns if len(work) > len(dict(work)) else 0
+                own = [(number, one) for one in worker.works if worker.has(one.piece[1], one.piece[2])]
+                work += own
+                if len(own) > 1:
+                    batch_ns = self._batch_ns
         forget = self._to_forget(machine)
         return Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work), forget, batch_ns)
 

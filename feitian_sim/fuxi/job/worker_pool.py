@@ -73,7 +73,7 @@ class WorkerPool:
     def feed(self, worker: Worker, now_ns: int) -> bool:
         """Assign an instance to an idle worker, or note that there is none. Returns whether there was one."""
         task = self._tasks[worker.task]
-        if (worker.machine, worker.task) in self.to_return or self._is_misplaced(worker, task):
+        if (worker.machine, worker.task) in self.to_return or (self._delays and self._is_misplaced(worker, task)):
             self.stop(worker)
             return False
         found = None
@@ -100,7 +100,7 @@ class WorkerPool:
         They wait for machines with their input then, which the FuxiMaster grants.
         """
         waiting = task.waiting
-        can_wait = self._delays and worker.attempt > 0 and not self.is_held and waiting.has_places and len(waiting) > 0
+        can_wait = worker.attempt > 0 and not self.is_held and waiting.has_places and len(waiting) > 0
         return can_wait and not waiting.is_at(worker.machine)
 
     def _prefer_less(self, task: TaskMaster, instance: int, worker: Worker) -> None:
@@ -154,7 +154,7 @@ class WorkerPool:
 
     def settle(self, now_ns: int) -> None:
         """For each changed task, adjust requests and workers to what it needs."""
-        if self.is_held or self.is_over:
+        if self.is_held or self.is_over or not self.touched:
             return
         touched, self.touched = self.touched, {}
         for number in touched:
@@ -162,7 +162,17 @@ class WorkerPool:
         self.touched.clear()
 
     def _balance(self, task: TaskMaster, now_ns: int) -> None:
-        if task.idle and task.ready and (len(task.waiting) or task.late):
+        if task.idle:
+            self._use_or_stop_idle(task, now_ns)
+        delta = max(0, task.needed() - len(task.workers)) - task.asked
+        if -task.asked < delta * _SLACK < 0:
+            delta = 0
+        avoid = task.avoid_changed()
+        if delta or avoid is not None:
+            self._want(task, delta, avoid)
+
+    def _use_or_stop_idle(self, task: TaskMaster, now_ns: int) -> None:
+        if task.ready and (len(task.waiting) or task.late):
             for name in list(task.idle):
                 self.feed(self.workers[name], now_ns)
         for name in task.turn_away():
@@ -172,12 +182,6 @@ class WorkerPool:
             worker = self.workers[name]
             if now_ns - worker.given_ns >= self._config.worker_idle:
                 self.stop(worker)
-        delta = max(0, task.needed() - len(task.workers)) - task.asked
-        if -task.asked < delta * _SLACK < 0:
-            delta = 0
-        avoid = task.avoid_changed()
-        if delta or avoid is not None:
-            self._want(task, delta, avoid)
 
     def _changed(self, task: TaskMaster, delta: int) -> dict[int, int]:
         """The changes of the preferences for a change of the number wanted."""
