@@ -20,15 +20,19 @@ Column = npt.NDArray[Any]
 
 
 class _Table:
-    """The facts of one kind: when each was published, and the values of its fields."""
+    """The facts of one kind: when each was published, and the values of its fields.
 
-    __slots__ = ("names", "rows", "times", "values")
+    ``cells`` has the values of one fact after another. A tuple for each fact would take more memory, and the garbage
+    collector would have to look at it.
+    """
+
+    __slots__ = ("cells", "names", "times", "values")
 
     def __init__(self, what: type[Fact]) -> None:
         self.names = what.field_names
         self.values = what.values
         self.times: list[int] = []
-        self.rows: list[tuple[Any, ...]] = []
+        self.cells: list[Any] = []
 
 
 class FactTables:
@@ -46,7 +50,7 @@ class FactTables:
                 return
             table = self._tables[item.kind] = _Table(type(item))
         table.times.append(time_ns)
-        table.rows.append(table.values(item))
+        table.cells += table.values(item)
 
     def kinds(self) -> tuple[str, ...]:
         """The kinds seen so far, sorted."""
@@ -55,15 +59,18 @@ class FactTables:
     def row(self, kind: str, number: int) -> dict[str, Any]:
         """The fields of one fact, by its place in the table of its kind."""
         table = self._tables[kind]
-        return dict(zip(table.names, table.rows[number], strict=True))
+        first = range(len(table.times))[number] * len(table.names)
+        return {name: table.cells[first + place] for place, name in enumerate(table.names)}
 
     def columns(self, kind: str) -> dict[str, Column]:
         """Columns of one kind by name; empty when there was no such fact. Times are float seconds."""
         table = self._tables.get(kind)
         if table is None:
             return {}
-        columns = zip(("time_ns", *table.names), (table.times, *zip(*table.rows, strict=True)), strict=True)
-        return {_column_name(name): _column(name, values) for name, values in columns}
+        columns = {"time_s": _column("time_ns", table.times)}
+        for place, name in enumerate(table.names):
+            columns[_column_name(name)] = _column(name, table.cells[place :: len(table.names)])
+        return columns
 
     def write_parquet(self, folder: Path) -> list[Path]:
         """One zstd-compressed Parquet file per kind under ``folder``; returns their paths."""
