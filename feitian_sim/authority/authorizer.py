@@ -9,6 +9,7 @@ ever taken for granted without it.
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import lru_cache, partial
 from typing import Any
 
 from feitian_sim.authority.config import ZhongkuiConfig
@@ -17,19 +18,25 @@ from feitian_sim.authority.facts import Allowed, CapabilityLookedAt, Denied, Tot
 from feitian_sim.authority.messages import RENEWAL
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Holder, Need, Verdict
-from feitian_sim.zhongkui import Capability, Keyring, Reason, Revocations, answer, answers, verify
+from feitian_sim.zhongkui import Capability, Grant, Keyring, Reason, Revocations, answer, answers, verify
 from feitian_sim.zhongkui.verify import permits
 
 
 class Known:
     """A capability that a machine has verified, and until when it holds."""
 
-    __slots__ = ("grant", "subject", "until_ns")
+    __slots__ = ("permits", "subject", "until_ns")
 
     def __init__(self, capability: Capability, until_ns: int) -> None:
         self.subject = capability.subject
-        self.grant = capability.grant
+        self.permits = _permits_of(capability.grant)
         self.until_ns = until_ns
+
+
+@lru_cache(maxsize=256)
+def _permits_of(grant: Grant) -> Callable[[str, str], Reason | None]:
+    """:func:`permits` for one grant, which then need not be hashed at each call."""
+    return lru_cache(maxsize=1 << 10)(partial(permits, grant))
 
 
 class MachineTrust:
@@ -142,7 +149,7 @@ class Authorizer:
         known = trust.known.get(capability)
         now_ns = self._clock(machine) if self._has_clocks else self._sim.now
         if known is not None and known.subject == subject and now_ns <= known.until_ns:
-            reason = permits(known.grant, permission, resource)
+            reason = known.permits(permission, resource)
             if reason is None:
                 self.cpu_ns += self._config.check_cpu
                 if self._sim.facts.wants(Allowed):
@@ -191,7 +198,7 @@ class Authorizer:
                 self._valid[capability] = news, known
             trust.known[capability] = known
             reason = Reason.OTHER_SUBJECT if subject != capability.subject else None
-            reason = reason or permits(known.grant, permission, resource)
+            reason = reason or known.permits(permission, resource)
         if reason is not None:
             return self._refuse(machine, subject, permission, resource, reason, cpu_ns)
         self.cpu_ns += cpu_ns

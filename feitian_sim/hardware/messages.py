@@ -17,6 +17,7 @@ faults of single messages (:mod:`.message_faults`); a run without one never asks
 
 from __future__ import annotations
 
+from collections import defaultdict
 from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
@@ -144,7 +145,7 @@ class Messenger:
         self._shared = network.shared
         self._outlets: dict[int, _Outlet] = {}
         self._inlets: dict[int, _Inlet] = {}
-        self._pairs: dict[tuple[int, int], _Pair] = {}
+        self._pairs: defaultdict[Station, dict[Station, _Pair]] = defaultdict(dict)
         self._losses: dict[tuple[int, int], Stream] = {}
         self._next_number = 0
         # Messages held before clogged links: when each would have arrived, the message and its path.
@@ -189,7 +190,7 @@ class Messenger:
             return
         if self._witness is not None:
             deliver, on_loss = self._witness.follow(source, target, deliver, on_loss)
-        pair = self._pairs.get((source.index, target.index)) or self._meet(source, target)
+        pair = self._pairs[source].get(target) or self._meet(source, target)
         if source is target:
             message = _Message(pair, 0, take_ns, tail_ns, 0, deliver, args, on_loss)
             self._sim.call_later(lead_ns + self._latency.local + take_ns + tail_ns, self._hand_over, message)
@@ -315,7 +316,7 @@ class Messenger:
         """Latency of a message on idle cards, without jitter."""
         if source is target:
             return self._latency.local
-        pair = self._pairs.get((source.index, target.index)) or self._meet(source, target)
+        pair = self._pairs[source].get(target) or self._meet(source, target)
         if pair.is_well if pair.looked_at == self._network.changes else self._look(pair):
             out_card_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
             return pair.way_ns + out_card_ns + int(size_bytes / pair.in_bytes_per_s * SECOND)
@@ -372,7 +373,7 @@ class Messenger:
     def _meet(self, source: Station, target: Station) -> _Pair:
         path = self._network.topology.route(source.index, target.index)
         nominal = self._network.links.nominal_bytes_per_s
-        pair = self._pairs[source.index, target.index] = _Pair(
+        pair = self._pairs[source][target] = _Pair(
             source,
             target,
             path,

@@ -264,7 +264,8 @@ class Endpoint:
         pending = self.calls.pop(number, None)
         if pending is None:
             return
-        pending.stop_timer()
+        if pending.suspicion is not None:
+            pending.stop_timer()
         method = pending.method
         if error is None:
             method.answered += 1
@@ -305,6 +306,8 @@ class Endpoint:
 
     def _look_at_deadlines(self) -> None:
         looked_ns, self._looks_ns, self._timer = self._looks_ns, _NEVER, None
+        if not self.calls:
+            return
         # Not by the present time: after a pause, answers that have arrived meanwhile come first.
         for pending in [call for call in self.calls.values() if call.until_ns <= looked_ns]:
             if pending.moves:
@@ -408,7 +411,7 @@ class Endpoint:
         handler = self._handlers.get(type(request.message))
         if handler is None:
             call.fail("this message is only heard here")
-        elif call.has_expired:
+        elif request.deadline_ns <= self._kuafu.sim.now:
             self.expire(call)
         elif request.once is None or self._is_new(call, request.once):
             handler(call)
