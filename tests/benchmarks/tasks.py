@@ -6,8 +6,10 @@ that SimPy takes. Here the same tasks go through a JobMaster, workers that a Fux
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Generator, Iterator
 from pathlib import Path
+from statistics import median
 from time import process_time
 from typing import Any
 
@@ -22,6 +24,8 @@ SCENARIO = Path(__file__).resolve().parents[2] / "scenarios" / "validation" / "f
 TASKS, RACKS, PER_RACK = 100_000, 25, 40
 #: Seconds: a message's way, and the shortest and the longest task.
 WAY_S, SHORT_S, LONG_S = 15e-6, 1.0, 10.0
+#: Rounds of the yardstick before our run, and as many after it: the speed of a shared machine changes by the second.
+_ROUNDS = 3
 _ONE_AT_A_TIME = (
     f"cluster.racks={RACKS}",
     f"cluster.machines_per_rack={PER_RACK}",
@@ -36,11 +40,15 @@ _ONE_AT_A_TIME = (
 
 def lines() -> Iterator[Line]:
     """Processor time, and how much of it there is for each task."""
-    theirs_s = _bare()
+    rounds_s = [_bare() for _ in range(_ROUNDS)]
     ours_s = _through_fuxi()
+    # The platform is garbage now, which the yardstick is not to collect.
+    gc.collect()
+    theirs_s = median(rounds_s + [_bare() for _ in range(_ROUNDS)])
     what = f"{TASKS:,} independent tasks on {RACKS * PER_RACK:,} machines"
     yield Line(what, ours_s / theirs_s, "x", "stock SimPy's time, of which SimGrid takes 0.51", at_most=0.51)
-    yield Line("one of them", 1e6 * ours_s / TASKS, "us", "processor time")
+    yield Line("the same", ours_s / theirs_s, "x", "stock SimPy's time, without a resource manager", at_most=5)
+    yield Line("one of them", 1e6 * ours_s / TASKS, "us", f"processor time; stock SimPy {1e6 * theirs_s / TASKS:.3g} us")
 
 
 def _through_fuxi() -> float:
