@@ -47,16 +47,18 @@ class Process:
 class WorkerProcess(Process):
     """A worker. The worker runtime knows its work."""
 
-    __slots__ = ("batch", "began_ns", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
+    __slots__ = ("batch", "began_ns", "context", "ended", "fetched_ns", "kept", "piece", "queue", "spec")
 
     def __init__(self, app: AppHere, unit: UnitHere, number: int, spec: WorkerSpec, asked_ns: int) -> None:
         super().__init__(app, unit, number, asked_ns)
         self.spec = spec
         self.fetched_ns = 0
-        #: The work that it is doing, None while it is idle, and the work that waits.
+        #: What its work sees of it; made by the runtime with the first work.
+        self.context: Any = None
+        #: The work that it is doing, None while it is idle, and the work that waits, by piece.
         self.piece: Any = None
         self.began_ns = 0
-        self.queue: list[Any] = []
+        self.queue: dict[Any, Any] = {}
         #: While it does a batch: the timer that ends the batch, and the results that are reported when it ends.
         self.batch: Timer | None = None
         self.ended: list[Result] = []
@@ -231,8 +233,8 @@ class ProcessTable:
         self.watcher: Callable[[Process], object] | None = None
         #: The daemons under which application masters and workers run.
         self.hosts: dict[type[Process], Daemon] = {}
-        #: Called when an application may have something here; for observers.
-        self.on_use: Callable[[], object] = _nothing
+        #: Called when the table or the Tubo's news may have changed; for observers.
+        self.on_change: Callable[[], object] = _nothing
         #: Its processes by their resources. Before the first one, an observer may give all tables the same object.
         self.counts = ProcessCounts()
 
@@ -243,6 +245,7 @@ class ProcessTable:
         self.epoch = self.heard = 0
         self.unreaped = []
         self.boot += 1
+        self.on_change()
         for app in apps.values():
             for unit in app.units.values():
                 self.counts.held[unit.vector] -= unit.held
@@ -262,7 +265,6 @@ class ProcessTable:
             self._serial += 1
             known = self.apps[name] = AppHere(name, self._serial, self.counts)
         self._live[known] = None
-        self.on_use()
         return known
 
     @property
@@ -295,6 +297,9 @@ class ProcessTable:
         owner.on_death(lambda: self._died(process))
 
     def _died(self, process: Process) -> None:
+        if isinstance(process, WorkerProcess):
+            # The two refer to each other, and would wait for the garbage collector.
+            process.context = None
         if process.state in (GONE, ENDING):
             return
         process.state = GONE

@@ -112,7 +112,11 @@ class CommitTracker:
         for entry in under_way:
             (number, instance, attempt), machine, _ = entry
             table = self._tasks[number].table
-            if table.state[instance] == ENDED and table.machine[instance] == machine and table.attempt[instance] == attempt:
+            if (
+                table.state[instance] == ENDED
+                and table.machine[instance] == machine
+                and table.attempt[instance] == attempt
+            ):
                 table.move(instance, COMMITTED)
                 committed.append(entry)
         self.changes += len(committed)

@@ -75,3 +75,8 @@ class Effects(WorkerEffects[int]):
     tasks_ended: list[int] = field(default_factory=list)
     #: Set when the job has ended: whether it succeeded, and the reason if not.
     ended: tuple[bool, str] | None = None
+
+    @property
+    def changes_workers(self) -> bool:
+        """Whether workers start or stop, or units are requested or given back."""
+        return bool(self.starts or self.stops or self.revoked or self.gone or self.unused or self.wants)

@@ -222,10 +222,12 @@ class JobServer(AppMasterServer):
         assert core is not None, "only a core decides"
         effects = core.take_effects()
         self._record.effects(effects)
-        self._return_units(effects)
-        self._want(effects)
-        for (place, task), workers in effects.starts.items():
-            self.calls.start(self._machine(place), self._spec(task), workers)
+        # Most decisions only assign instances.
+        if effects.changes_workers:
+            self._return_units(effects)
+            self._want(effects)
+            for (place, task), workers in effects.starts.items():
+                self.calls.start(self._machine(place), self._spec(task), workers)
         if effects.orders:
             for order in effects.orders:
                 worker = core.pool.workers.get(order.worker)

@@ -41,12 +41,14 @@ class Sampling:
         self._capacity: list[int] | None = None
         for what in (MachineSwitchedOff, MachineSwitchedOn):
             sim.facts.subscribe(what, self._forget_capacity)
-        # Positions of the machines on which applications may have something, or of which the Tubo has news.
-        self._occupied = dict.fromkeys(range(len(hosts)))
+        # Positions of the machines that have changed since the last sample or whose Tubo has news, and of those on which
+        # applications may have something.
+        self._changed = dict.fromkeys(range(len(hosts)))
+        self._occupied: dict[int, None] = {}
         self._counts = ProcessCounts()
         for position, host in enumerate(hosts):
             host.table.counts = self._counts
-            host.table.on_use = partial(self._occupied.__setitem__, position, None)
+            host.table.on_change = partial(self._changed.__setitem__, position, None)
         self._names = names
         # What was granted and waited for in the last sample with a FuxiMaster.
         self._wanted = [0] * len(names)
@@ -62,7 +64,7 @@ class Sampling:
             self._quota(term)
 
     def _usage(self, term: LeaderTerm | None) -> None:
-        self._leave_out_empty()
+        self._look_at_changed()
         used, ending = self._resources(self._counts.held), self._resources(self._counts.ending)
         if term is not None and term.core.settled:
             self._wanted, planned, held = self._granted(term)
@@ -94,13 +96,17 @@ class Sampling:
                 _add(capacity, vector, 1)
         return capacity
 
-    def _leave_out_empty(self) -> None:
-        """Look no more at machines that have become empty, and of which the FuxiMaster knows that."""
-        for position in tuple(self._occupied):
+    def _look_at_changed(self) -> None:
+        """Note which of the changed machines are in use. Look no more at those whose Tubo has no news."""
+        for position in tuple(self._changed):
             host = self._hosts[position]
+            if host.table.is_empty:
+                self._occupied.pop(position, None)
+            else:
+                self._occupied[position] = None
             news = host.tubo.news
-            if host.table.is_empty and (news is None or (news.under_way is None and not news.pending)):
-                del self._occupied[position]
+            if news is None or (news.under_way is None and not news.pending):
+                del self._changed[position]
 
     def _granted(self, term: LeaderTerm) -> tuple[list[int], list[int], list[int]]:
         """By the FuxiMaster's count: what is granted or waited for, what is granted, and what applications know of it."""
@@ -122,7 +128,7 @@ class Sampling:
         """Free resources that count as granted: the part whose report waits at the FuxiMaster, and all of it."""
         told, free = [0] * width, [0] * width
         context, waiting = term.core.context, term.waiting_news()
-        for host in map(self._hosts.__getitem__, self._occupied):
+        for host in map(self._hosts.__getitem__, self._changed):
             news, machine = host.tubo.news, context.machines[host.machine.index]
             if news is None or machine.standing != "up":
                 continue

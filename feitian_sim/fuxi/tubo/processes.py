@@ -48,6 +48,8 @@ class Processes:
         self.due = Deadlines(config)
 
     def _take(self) -> list[Effect]:
+        """The effects of an event. Each event that changes the table ends here."""
+        self.table.on_change()
         effects, self._effects = self._effects, []
         return effects
 

@@ -170,7 +170,7 @@ class Tubo(Processes):
         for number, work in message.work:
             first = app.workers.get(number)
             if first is not None and first.state == WAITING and not first.queue:
-                first.queue.append(work)
+                first.queue[work.piece] = work
         self._serve(unit, now_ns)
         return Heard(self.table.epoch), self._take()
 

@@ -19,6 +19,10 @@ from feitian_sim.kuafu import CallError, Endpoint
 class Reporter:
     """Reports to an application master. ``take``: gives workers the work that is in an answer."""
 
+    __slots__ = (
+        "_config", "_endpoint", "_is_busy", "_is_stopped", "_ready", "_results", "_take", "_unbegun", "address", "app",
+    )  # fmt: skip
+
     def __init__(
         self, endpoint: Endpoint, app: AppHere, config: FuxiConfig, take: Callable[[AppHere, Assign], object]
     ) -> None:

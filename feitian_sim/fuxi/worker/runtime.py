@@ -20,7 +20,7 @@ from feitian_sim.fuxi.permissions import BE_HEARD_BY_WORKERS
 from feitian_sim.fuxi.ports import WORKER_PORT, WORKER_ROLE
 from feitian_sim.fuxi.process_table import RUNNING, AppHere, ProcessTable, WorkerProcess
 from feitian_sim.fuxi.trace_facts import WorkBegun, WorkDone
-from feitian_sim.fuxi.worker.computing import Computing
+from feitian_sim.fuxi.worker.computing import Computing, WorkerCores
 from feitian_sim.fuxi.worker.reporter import Reporter
 from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.fuxi.worker_messages import (
@@ -107,7 +107,7 @@ class WorkerRuntime:
         """A worker is up: tell its application master."""
         if self.daemon.alive and worker.queue:
             # It has work already. Its result will show that the worker is ready.
-            self._begin(worker, worker.queue.pop(0))
+            self._begin_next(worker)
         elif self.daemon.alive:
             self._reporter_of(worker.app).ready(worker)
         elif worker.owner is not None:
@@ -156,15 +156,20 @@ class WorkerRuntime:
             self._reporter_of(worker.app).ended((kept,))
         elif worker.piece is None:
             self._begin(worker, work)
-        elif worker.piece != piece and all(waiting.piece != piece for waiting in worker.queue):
-            worker.queue.append(work)
+        elif worker.piece != piece and piece not in worker.queue:
+            worker.queue[piece] = work
+
+    def _begin_next(self, worker: WorkerProcess) -> None:
+        self._begin(worker, worker.queue.pop(next(iter(worker.queue))))
 
     def _begin(self, worker: WorkerProcess, work: Work) -> None:
-        worker.piece = work.piece
+        worker.piece = piece = work.piece
         worker.began_ns = self.sim.now
         if self.sim.facts.wants(WorkBegun):
-            self.sim.emit(WorkBegun(*self._names(worker), _named(work.piece)))
-        work.start(RunningWorker(self, worker), partial(self._done, worker, work.piece))
+            self.sim.emit(WorkBegun(*self._names(worker), _named(piece)))
+        if worker.context is None:
+            worker.context = RunningWorker(self, worker)
+        work.start(worker.context, partial(self._done, worker, piece))
 
     def _done(self, worker: WorkerProcess, piece: Any, ok: bool, why: str, output: Any) -> None:
         if worker.piece != piece or worker.owner is None or not worker.owner.alive:
@@ -180,15 +185,16 @@ class WorkerRuntime:
         elif not ok or not worker.queue:
             self._end_batch(worker)
         if worker.queue:
-            self._begin(worker, worker.queue.pop(0))
+            self._begin_next(worker)
 
     def _end_batch(self, worker: WorkerProcess) -> None:
         """Report a batch that is done, has failed, is recalled or has taken too long; hand back what has not begun."""
         if worker.batch is not None:
             worker.batch.cancel()
             worker.batch = None
-        queue, worker.queue = worker.queue, []
-        self._report(worker, [(worker.number, work.piece) for work in queue])
+        unbegun = [(worker.number, piece) for piece in worker.queue] if worker.queue else ()
+        worker.queue.clear()
+        self._report(worker, unbegun)
 
     def _report(self, worker: WorkerProcess, unbegun: Sequence[tuple[int, Any]]) -> None:
         results, worker.ended = worker.ended, []
@@ -254,11 +260,12 @@ class WorkerRuntime:
 class RunningWorker:
     """The :class:`~feitian_sim.fuxi.worker.work.WorkContext` of a running worker."""
 
-    __slots__ = ("_runtime", "_worker")
+    __slots__ = ("_cores", "_runtime", "_worker")
 
     def __init__(self, runtime: WorkerRuntime, worker: WorkerProcess) -> None:
         self._runtime = runtime
         self._worker = worker
+        self._cores: WorkerCores | None = None
 
     @property
     def sim(self) -> Simulation:
@@ -298,7 +305,11 @@ class RunningWorker:
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
         """Compute on the worker's own cores."""
-        self._runtime.computing.begin(self._worker, duration_ns, then, args)
+        owner = self._worker.owner
+        if owner is not None and owner.alive:
+            if self._cores is None:
+                self._cores = self._runtime.computing.cores_of(self._worker, owner)
+            self._cores.begin(duration_ns, then, args)
 
     def pangu(self, traffic_class: TrafficClass = "normal") -> PanguClient:
         """The machine's client of Pangu for a traffic class."""
