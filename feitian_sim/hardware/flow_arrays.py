@@ -14,6 +14,8 @@ Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 #: No link or position: the end of a list, a link that the members do not cross, the bottleneck of a flow at its cap.
 NONE = -1
+#: Finish time of a flow that never ends.
+NEVER = 2**63 - 1
 
 #: Rows of ``flow_ints``: where the flow's path begins among the crossings, and its length; the link that limits it (its
 #: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer; its finish time; its

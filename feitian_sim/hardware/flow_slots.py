@@ -17,6 +17,7 @@ from feitian_sim.hardware.flow_arrays import (
     IS_MEMBER,
     LENGTH,
     LINK,
+    NEVER,
     NONE,
     PLACE,
     PREVIOUS,
@@ -29,7 +30,6 @@ from feitian_sim.hardware.flow_arrays import (
     Ints,
     Net,
 )
-from feitian_sim.hardware.incremental_rates import NEVER
 from feitian_sim.kernel import SECOND
 
 _FIRST_SLOTS = 64

@@ -22,9 +22,8 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware import rates
-from feitian_sim.hardware.flow_arrays import NONE
+from feitian_sim.hardware.flow_arrays import NEVER, NONE
 from feitian_sim.hardware.flow_slots import Slots
-from feitian_sim.hardware.incremental_rates import NEVER
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
 from feitian_sim.hardware.sharing import SharedLink, SharingConfig, TrafficClass
@@ -370,7 +369,7 @@ class FlowEngine:
         self._timer = self._later = None
         self._soon_ns = -1
         slots = self._slots
-        self._in_order, earliest, still = rates.update(
+        self._in_order, earliest, still, _ = rates.update(
             slots.net(self._links.capacity),
             self._order[: self._in_order],
             list(self._begun),

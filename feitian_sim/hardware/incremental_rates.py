@@ -39,9 +39,9 @@ from feitian_sim.hardware.flow_arrays import (
     LENGTH,
     LINK,
     MOST,
+    NEVER,
     NEXT,
     NONE,
-    PLACE,
     PREVIOUS,
     RATE,
     REMAINING,
@@ -57,10 +57,10 @@ from feitian_sim.hardware.flow_arrays import (
     Net,
     ints,
 )
+from feitian_sim.hardware.flow_passes import clear_links, close_up, earliest_finish
 from feitian_sim.hardware.max_min import _pop, _push, solve
 
-#: Finish time of a flow that never ends, and a distance in nanoseconds beyond which a finish time counts as never.
-NEVER = 2**63 - 1
+#: A distance in nanoseconds beyond which a finish time counts as never.
 FAR = 4e18
 _SAME = 1e-9
 #: The flows of a free link can reach at most this share of its capacity, which leaves room for rounding errors.
@@ -71,15 +71,15 @@ _FEW_FLOWS = 16
 
 def update(
     net: Net, order: Ints, begun: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
-) -> tuple[int, int, int]:
+) -> tuple[int, int, int, int]:
     """Update rates and finish times.
 
     ``order``: the flows in the order in which they began, NONE where one has ended; the gaps are closed here.
     ``begun``, ``ended``: the flows that began and ended since the last update. ``whole``: solve for all. ``relist``:
     paths have moved, so the lists of the links are rebuilt. Returns the number of flows in ``order``, the earliest
-    finish time, and how many flows have none because they stand still.
+    finish time, how many flows have none because they stand still, and how many were solved for.
     """
-    flows = _close_up(net, order)
+    flows = close_up(net, order)
     # The first solve of few flows is a whole one, which removes the rounding of regions.
     alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(begun) + len(ended))
     if relist:
@@ -110,12 +110,8 @@ def update(
             net.flow_floats[BEFORE, flow] = net.flow_floats[RATE, flow]
         solve(net, region)
     _settle(net, region[:size], now_ns)
-    earliest, still = NEVER, 0
-    for flow in order[:flows]:
-        finish_ns = net.flow_ints[FINISH_NS, flow]
-        earliest = min(earliest, finish_ns)
-        still += finish_ns == NEVER
-    return flows, earliest, still
+    earliest, still = earliest_finish(net, order[:flows])
+    return flows, earliest, still, size
 
 
 def _run_alone(net: Net, flow: int) -> None:
@@ -320,10 +316,7 @@ def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size:
 
 def _relist(net: Net, flows: Ints) -> None:
     """Rebuild all data of links from that of flows."""
-    for link in range(len(net.capacity)):
-        net.link_ints[HEAD, link] = net.link_ints[TAIL, link] = NONE
-        net.link_ints[IS_FREE, link] = 0
-        net.most[link] = 0.0
+    clear_links(net)
     for flow in flows:
         _enter_lists(net, flow)
     _judge_links(net, flows)
@@ -383,17 +376,6 @@ def _leave_lists(net: Net, flow: int) -> bool:
         else:
             crossings[PREVIOUS, after] = before
     return alone
-
-
-def _close_up(net: Net, order: Ints) -> int:
-    """Close the gaps, and record each flow's position; returns how many flows are left."""
-    flows = 0
-    for flow in order:
-        if flow != NONE:
-            order[flows] = flow
-            net.flow_ints[PLACE, flow] = flows
-            flows += 1
-    return flows
 
 
 def _settle(net: Net, region: Ints, now_ns: int) -> None:

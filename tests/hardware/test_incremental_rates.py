@@ -33,14 +33,14 @@ class Book:
 
     def update(self, begun: list[int], ended: list[int], *, whole: bool) -> None:
         order = np.array([NONE if slot in ended else slot for slot in self.order], dtype=np.int64)
-        flows, _, _ = self.solve(self.slots.net(self.capacity), order, begun, ended, whole, self.slots.must_relist, 0)
+        flows, *_ = self.solve(self.slots.net(self.capacity), order, begun, ended, whole, self.slots.must_relist, 0)
         self.slots.must_relist = False
         self.order = order[:flows].tolist()
         for slot in ended:
             self.slots.give_back(slot)
 
 
-def _compiled(net: Net, order: Ints, begun: list[int], ended: list[int], *options: Any) -> tuple[int, int, int]:
+def _compiled(net: Net, order: Ints, begun: list[int], ended: list[int], *options: Any) -> tuple[int, ...]:
     changes = (np.array(slots, dtype=np.int64) for slots in (begun, ended))
     return rates.compiled()(net, order, *changes, *options)
 
