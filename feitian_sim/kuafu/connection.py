@@ -153,6 +153,9 @@ class ConnectionEnd:
             return
         while waiting and account.take(waiting.next_size()):
             self._send(waiting.pop())
+        if not waiting:
+            # Most connections have a queue only during the handshake, and it is larger than all the rest of them.
+            account.waiting = None
 
     def _send(self, envelope: Envelope) -> None:
         kuafu = self._kuafu

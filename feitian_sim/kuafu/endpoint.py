@@ -164,6 +164,8 @@ class Endpoint:
         owner = self.owner
         if not owner.alive:
             return pending
+        if not self.calls:
+            kuafu.callers[self.incarnation] = self
         self.calls[number] = pending
         pending.since_ns = now_ns = kuafu.sim.now
         pending.within_ns = deadline_ns

@@ -16,6 +16,7 @@ from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.messages import RESET_BYTES
 
 if TYPE_CHECKING:
+    from feitian_sim.kuafu.endpoint import Endpoint
     from feitian_sim.kuafu.rpc import Kuafu
 
 
@@ -26,6 +27,7 @@ class Proxy:
         "_kuafu",
         "_sessions",
         "alive",
+        "endpoints",
         "ends",
         "free_ns",
         "heartbeats",
@@ -52,6 +54,8 @@ class Proxy:
         machine.cpu.on_pace(self._paced)
         #: Time until which its sending thread is busy.
         self.free_ns = 0
+        #: The open ports that it serves, by address.
+        self.endpoints: dict[str, Endpoint] = {}
         #: Its ends of connections, by the index of the proxy at the other end.
         self.ends: dict[int, ConnectionEnd] = {}
         #: Processes whose heartbeats go to a peer and are elided, by its index: that connection never falls idle.

@@ -81,6 +81,8 @@ class Kuafu:
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}
+        #: The endpoints that may have calls in progress, by incarnation: each enters itself with its first.
+        self.callers: dict[int, Endpoint] = {}
         self._methods: dict[type, Method] = {}
         self._errors: dict[Release, ReleaseErrors] = {}
         # Owner of messages on the wire: the death of a process does not cancel what it has sent.
@@ -114,7 +116,7 @@ class Kuafu:
         endpoint_class = self._faulty_class if release.mistreats_messages else self._endpoint_class
         endpoint = endpoint_class(self, owner, proxy, address, credential)
         endpoint.release = release
-        self._endpoints[address] = endpoint
+        self._endpoints[address] = proxy.endpoints[address] = endpoint
         owner.on_death(lambda: self._shut(endpoint))
         return endpoint
 
@@ -151,7 +153,8 @@ class Kuafu:
 
     def _shut(self, endpoint: Endpoint) -> None:
         if self._endpoints.get(endpoint.address) is endpoint:
-            del self._endpoints[endpoint.address]
+            del self._endpoints[endpoint.address], endpoint.proxy.endpoints[endpoint.address]
+        self.callers.pop(endpoint.incarnation, None)
         endpoint.die()
 
     def method_of(self, kind: type) -> Method:
@@ -264,7 +267,7 @@ class Kuafu:
 
     def _fail_calls(self, near: Proxy, far: Proxy, why: ErrorKind, until_ns: int | None = None) -> None:
         """End the calls from one proxy's processes to another's. ``until_ns``: only calls made until then."""
-        for endpoint in [one for one in self._endpoints.values() if one.calls and one.proxy is near]:
+        for endpoint in [one for one in near.endpoints.values() if one.calls]:
             for pending in list(endpoint.calls.values()):
                 if pending.proxy is far and (until_ns is None or pending.since_ns <= until_ns):
                     endpoint.ended(pending.number, CallError(why, pending.address))
@@ -330,8 +333,8 @@ class Kuafu:
         self._fail_calls(end.near, end.far, "reset", until_ns)
 
     def _review(self, _: Machine | None) -> None:
-        # The dict keeps the order of opening.
-        callers = [one for one in self._endpoints.values() if one.calls]
+        self.callers = {number: one for number, one in sorted(self.callers.items()) if one.calls}
+        callers = list(self.callers.values())
         self.keepalive.review(call for one in callers for call in list(one.calls.values()))
 
     def _sample(self) -> None:

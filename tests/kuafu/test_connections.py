@@ -191,3 +191,12 @@ def test_processes_that_know_each_other_need_no_handshake_and_heartbeats_keep_th
     assert connections(bench) == 1
     bench.run(2 * 60)
     assert connections(bench) == 0
+
+
+def test_a_connection_keeps_no_queue_after_its_handshake() -> None:
+    bench = Bench()
+    meet(bench)
+    ends = [end for proxy in bench.kuafu.proxies for end in proxy.ends.values()]
+    accounts = [account for end in ends for account in end.request_credits.values()]
+    assert len(accounts) == 8
+    assert all(account.waiting is None for account in accounts)
