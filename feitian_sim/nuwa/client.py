@@ -326,6 +326,7 @@ class NuwaClient:
         if self.is_over or self.is_connected:
             return
         self._delivery.begin_anew()
+        self._elision.doubt(self.session)
         self._attaches += 1
         for _, progress, _ in self._watches.values():
             progress.attach_again()

@@ -12,6 +12,7 @@ differ.
 
 from __future__ import annotations
 
+from itertools import count
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine, Network
@@ -35,6 +36,11 @@ class HeartbeatElision:
         self._elided: dict[NuwaClient, tuple[NuwaServer, int]] = {}
         # The same clients by the index of their machine.
         self._elided_on: dict[int, dict[NuwaClient, None]] = {}
+        # The same clients by their session, each with its number in the order of elision.
+        self._of_session: dict[int, tuple[int, NuwaClient]] = {}
+        self._elisions = count()
+        # Sessions whose clients may have missed a notice: the others were found up to date, and were sent none since.
+        self._doubted: dict[int, None] = {}
         #: Sessions without a client, and since when: the leader has yet to declare them expired.
         self.abandoned: dict[int, int] = {}
 
@@ -46,6 +52,8 @@ class HeartbeatElision:
         assert leader.expiry is not None
         self._elided[client] = (leader, self._sim.now + client.ping_ns)
         self._elided_on.setdefault(client.machine.index, {})[client] = None
+        self._of_session[client.session] = next(self._elisions), client
+        self.doubt(client.session)
         leader.expiry.heard(client.session, self._sim.now)
         leader.expiry.mark_alive(client.session, True)
         leader.arm_expiry()
@@ -76,9 +84,15 @@ class HeartbeatElision:
             if leader is not before or not self._can_elide(client, leader):
                 self.end(client)
 
+    def doubt(self, session: int) -> None:
+        """The client of a session was sent a notice, or its attachment to a server changes."""
+        if session in self._of_session:
+            self._doubted[session] = None
+
     def resume(self) -> None:
         """Connections were lost, perhaps with notices. A client detects a missing notice only by the answer to a ping."""
-        for client in list(self._elided):
+        doubted, self._doubted = self._doubted, {}
+        for _, client in sorted(self._of_session[session] for session in doubted):
             attached = self._servers[client.server].attached.get(client.session)
             if attached is None or attached.events != client.notices_heard:
                 self.end(client)
@@ -90,7 +104,8 @@ class HeartbeatElision:
             return
         self._sim.begins(f"session {client.session}", f"nothing comes from {client.name}")
         last_ns = self.last_elided_ns(client)
-        del self._elided[client]
+        del self._elided[client], self._of_session[client.session]
+        self._doubted.pop(client.session, None)
         del self._elided_on[client.machine.index][client]
         leader = entry[0]
         if leader.expiry is not None:

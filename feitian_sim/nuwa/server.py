@@ -100,6 +100,8 @@ class NuwaServer:
         self._expiry_timer: Timer | None = None
         #: Called when the leadership changes.
         self.on_turn: Callable[[], object] = _nothing
+        #: Called with a session whose client was sent a notice, or was attached or detached.
+        self.on_doubt: Callable[[int], object] = lambda _: None
         self._owner: Owner | None = None
         self._is_traced = False
 
@@ -266,6 +268,7 @@ class NuwaServer:
         if isinstance(command, EndSession) and command.session in self.attached:
             self.watches.forget(str(command.session))
             del self.attached[command.session]
+            self.on_doubt(command.session)
         self._answer_waiting()
         return answer
 
@@ -294,6 +297,7 @@ class NuwaServer:
         """Connect a client to this server. Watches fire at once for what has changed since the client last saw it."""
         self.watches.forget(str(session))
         self.attached[session] = AttachedClient(session, address, number)
+        self.on_doubt(session)
         for watch, since_zxid in watches:
             if watch.what == "below":
                 self.watches.add(watch)
@@ -308,6 +312,7 @@ class NuwaServer:
         client = self.attached.get(int(watch.client))
         if client is not None:
             client.events += 1
+            self.on_doubt(client.session)
             fired = Fired(client.session, client.attach, client.events, watch.number, path, kind, zxid)
             self._endpoint.tell(client.address, fired)
 
@@ -380,6 +385,7 @@ class NuwaServer:
         def opened(answer: Answer) -> None:
             if answer.ok:
                 self.attached[answer.value] = AttachedClient(answer.value, sender)
+                self.on_doubt(answer.value)
             self._reply(call, answer)
 
         self._to_leader(OpenSession(request.owner, request.nonce, request.timeout_ns, call.subject), call, opened)

@@ -76,6 +76,7 @@ class NuwaCell:
 
     def _daemon(self, server: NuwaServer) -> Daemon:
         server.on_turn = self.signs.review
+        server.on_doubt = self.signs.doubt
         daemon = Daemon(server.machine, f"{NUWA_ROLE}-{server.number}", NUWA_ROLE, server.boot, disk=server.disk)
         daemon.holds = server.held_bytes
         daemon.serves = server.is_up_to_date
