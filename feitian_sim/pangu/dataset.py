@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from dataclasses import dataclass
 
 import numpy as np
@@ -15,6 +16,8 @@ from feitian_sim.pangu.placement.policy import PlacementPolicy, Servers, chosen_
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
+#: Chunks that are sorted by their servers at once.
+_BLOCK_ROWS = 1 << 19
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,6 +80,25 @@ def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme:
     if scheme.is_code and (refusal := policy.refusal(scheme.width)):
         raise ScenarioError(f"stripes of {scheme.name} cannot be placed: {refusal}")
     policy.prepare(view, scheme.width, sim.stream("pangu.placement", "", "policy"))
+
+
+def by_server(placed: Servers, server_count: int) -> deque[Column]:
+    """For each server the chunks that it holds, ascending, by ``placed``: a row of servers for each chunk.
+
+    A counting sort in blocks: one sort of all replicas would take three times the memory of the tables.
+    """
+    width, firsts = placed.shape[1], range(0, len(placed), _BLOCK_ROWS)
+    counts = [np.bincount(placed[first : first + _BLOCK_ROWS].ravel(), minlength=server_count) for first in firsts]
+    held = deque(np.empty(count, np.int32) for count in np.sum(counts, axis=0).tolist())
+    filled = np.zeros(server_count, dtype=np.int64)
+    for first, count in zip(firsts, counts, strict=True):
+        # Numbers of 16 bits are sorted in one pass (radix sort), several times faster than longer ones.
+        servers = placed[first : first + _BLOCK_ROWS].ravel().astype(np.min_scalar_type(server_count))
+        chunks = first + np.argsort(servers, kind="stable") // width
+        for into, at, part in zip(held, filled.tolist(), np.split(chunks, np.cumsum(count)[:-1]), strict=True):
+            into[at : at + len(part)] = part
+        filled += count
+    return held
 
 
 def group_lengths(lengths: Column, scheme: Redundancy) -> Ints:

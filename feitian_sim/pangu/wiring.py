@@ -20,7 +20,7 @@ from feitian_sim.pangu.chunkserver.repair_batch_runner import BundleRunner
 from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, ChunkServer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
-from feitian_sim.pangu.columns import Column
+from feitian_sim.pangu.columns import Column, picked
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, dataset_extents
 from feitian_sim.pangu.master.master import Master
@@ -181,16 +181,12 @@ class PanguCell:
 
     def _fill(self, placed: Servers, chunk_lengths: Column) -> None:
         """Put the replicas on the disks of their servers, in one step."""
-        servers = placed.ravel()
-        # Numbers of 16 bits are sorted in one pass (radix sort), several times faster than longer ones.
-        short = servers.astype(np.uint16) if len(self.keepers) <= 1 << 16 else servers
-        chunks = np.argsort(short, kind="stable")
-        chunks //= placed.shape[1]
-        lengths = chunk_lengths[chunks]
-        ends = np.cumsum(np.bincount(servers, minlength=len(self.keepers))).tolist()
+        held = datasets.by_server(placed, len(self.keepers))
         try:
-            for keeper, first, end in zip(self.keepers.values(), (0, *ends), ends, strict=False):
-                keeper.fill(chunks[first:end], lengths[first:end])
+            for keeper in self.keepers.values():
+                # Taken out, so that all chunks are never in memory twice.
+                chunks = held.popleft()
+                keeper.fill(chunks, picked(chunk_lengths, chunks))
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 

@@ -414,15 +414,15 @@ class RepairPlanner:
         self, policy: PlacementPolicy, holders: tuple[int, ...], busy: npt.NDArray[np.bool_], length_bytes: int
     ) -> int | None:
         """The emptiest of the allowed servers with the fewest clones of this recovery; None if none is found soon."""
-        free = self._view.candidates(holders, length_bytes)
-        free = free[~busy[free]]
+        free = (self._view.usable(holders, length_bytes) & ~busy).nonzero()[0]
         if not len(free):
             return None
         # Equally full ones take turns from a random one on.
         first_turn = self._stream.integer(len(free))
         free = np.concatenate((free[first_turn:], free[:first_turn]))
-        received = self._received[free]
-        fewest = free[received == received.min()]
+        # These forms are several times faster than indexing by a mask, and than min.
+        received = self._received.take(free)
+        fewest = free.compress(received == received[received.argmin()])
         used = self._view.used_ratio(fewest)
         emptiest = int(fewest[used.argmin()])
         if policy.satisfied(self._view, (*holders, emptiest)):

@@ -84,12 +84,14 @@ class Shortfall:
             for first in range(known, table.count, _BLOCK_ROWS):
                 rows = slice(first, min(first + _BLOCK_ROWS, table.count))
                 fresh = self._lacking(good, rows)
-                self._count(fresh, 1)
                 if self._stripes is not None:
                     self._stripes.update(good, first + np.flatnonzero(table.coded[rows] & (good[rows] <= 0)))
-                # Zeros are there already, in memory that takes no space until it is written to.
                 if fresh.any():
                     self._lacks[rows] = fresh
+                    self._count(fresh, 1)
+                else:
+                    # Zeros are there already, in memory that takes no space until it is written to.
+                    self._chunks[0] += len(fresh)
         if known and (changed or settled):
             chunks = np.unique(np.concatenate([np.asarray(part, dtype=np.int64) for part in (*changed, settled)]))
             chunks = chunks[: np.searchsorted(chunks, known)]

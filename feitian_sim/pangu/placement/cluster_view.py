@@ -8,6 +8,8 @@ import numpy as np
 import numpy.typing as npt
 
 Ints = npt.NDArray[np.int64]
+#: Up to so many elements are set faster one by one than as an array.
+_FEW = 8
 
 
 class ClusterView:
@@ -74,13 +76,21 @@ class ClusterView:
 
         ``apart_from``: servers with which they must share neither rack nor power domain.
         """
+        return self.usable(exclude, size_bytes, apart_from).nonzero()[0]
+
+    def usable(
+        self, exclude: Sequence[int] = (), size_bytes: int = 0, apart_from: Sequence[int] = ()
+    ) -> npt.NDArray[np.bool_]:
+        """Mask of the :meth:`candidates`."""
         usable = self.alive & self.accepting & (self.capacity_bytes - self.used_bytes >= max(size_bytes, 1))
         for server in apart_from:
             rack, domain = place = self.rack.item(server), self.power_domain.item(server)
             if place not in self._apart:
                 self._apart[place] = (self.rack != rack) & (self.power_domain != domain)
             usable &= self._apart[place]
-        if len(exclude):
+        if len(exclude) > _FEW:
             usable[list(exclude)] = False
-        found: Ints = usable.nonzero()[0]
-        return found
+        else:
+            for server in exclude:
+                usable[server] = False
+        return usable
