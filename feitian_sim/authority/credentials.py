@@ -8,7 +8,6 @@ a seed. By default a user of the cell may do everything with the cell's files, s
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from dataclasses import replace
 from functools import cached_property, partial
 from typing import Any
 
@@ -141,9 +140,8 @@ class CredentialIssuer:
         return self._signed(f"{subject}@{now_ns}", subject, grant, epoch, key)
 
     def _signed(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
-        public = self.key_of(subject).public
-        unsigned = Capability(cell, serial, subject, public, grant, epoch, key.key_id, subject, None, b"")
-        return replace(unsigned, signature=self.signatures.made(key, unsigned.body))
+        said = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
+        return Capability(*said, self.signatures.made(key, Capability(*said, b"").body))
 
     # At the beginning
 

@@ -6,6 +6,7 @@ to are refused, so each value has only one encoding.
 
 from __future__ import annotations
 
+from functools import lru_cache
 from typing import Any
 
 _VERSION = b"zk1"
@@ -25,6 +26,8 @@ def encode(value: Value) -> bytes:
 
 
 def _encode(value: Value) -> bytes:
+    if isinstance(value, str):
+        return _text(value)
     if value is None:
         return _framed(b"n", b"")
     if isinstance(value, bool):
@@ -33,13 +36,17 @@ def _encode(value: Value) -> bytes:
         if value < 0:
             raise TypeError(f"{value} is negative")
         return _framed(b"i", value.to_bytes((value.bit_length() + 7) // 8, "big"))
-    if isinstance(value, str):
-        return _framed(b"t", value.encode())
     if isinstance(value, bytes):
         return _framed(b"b", value)
     if isinstance(value, tuple):
         return _framed(b"l", b"".join(map(_encode, value)))
     raise TypeError(f"a {type(value).__name__} is not encoded")
+
+
+# The capabilities of a cell name the same resources and permissions.
+@lru_cache(maxsize=1024)
+def _text(value: str) -> bytes:
+    return _framed(b"t", value.encode())
 
 
 def _framed(tag: bytes, body: bytes) -> bytes:

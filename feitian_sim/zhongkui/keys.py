@@ -23,16 +23,19 @@ _REMEMBERED = 1 << 14
 class KeyPair:
     """Keys of a subject, made from 32 secret bytes. Raises ValueError for another number of bytes."""
 
-    __slots__ = ("_seed", "key_id", "public")
+    __slots__ = ("_seed", "public")
 
     def __init__(self, seed: bytes) -> None:
         if len(seed) != SEED_BYTES:
             raise ValueError(f"a key is made from {SEED_BYTES} bytes, not {len(seed)}")
         self._seed = seed
         #: 32 bytes.
-        self.public = _public(seed)
-        #: Short id of the public key.
-        self.key_id = key_id(self.public)
+        self.public = _private(seed).public_key().public_bytes_raw()
+
+    @property
+    def key_id(self) -> str:
+        """Short id of the public key."""
+        return key_id(self.public)
 
     def sign(self, message: bytes) -> bytes:
         """The signature of ``message``, 64 bytes."""
@@ -48,11 +51,6 @@ def key_pair(seed: bytes) -> KeyPair:
 @lru_cache(_REMEMBERED)
 def _private(seed: bytes) -> Ed25519PrivateKey:
     return Ed25519PrivateKey.from_private_bytes(seed)
-
-
-@lru_cache(_REMEMBERED)
-def _public(seed: bytes) -> bytes:
-    return _private(seed).public_key().public_bytes_raw()
 
 
 @lru_cache(_REMEMBERED)
