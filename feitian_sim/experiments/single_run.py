@@ -5,6 +5,7 @@ Wall and processor time are read here, outside the simulation, and never reach i
 
 from __future__ import annotations
 
+import gc
 from collections.abc import Callable
 from dataclasses import dataclass
 from time import monotonic, process_time
@@ -18,6 +19,10 @@ from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.wiring import build
+
+#: Processor seconds of the runs after which their memory is freed; a search for it takes a tenth of a second or more.
+_FREE_AFTER_S = 2.0
+_unfreed_s = 0.0
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,6 +49,11 @@ def run_once(
 
     A ``recorder`` keeps the event trace, and ``causes`` what led to what. ``subscribe`` is called before the first fact.
     """
+    global _unfreed_s  # The collector serves the whole process, too.
+    if _unfreed_s >= _FREE_AFTER_S:
+        # A platform is full of cycles, and hidden from the collector while it runs: it would stay for good.
+        gc.collect()
+        _unfreed_s = 0.0
     place = run if position is None else position
     wall_s, cpu_s = monotonic(), process_time()
 
@@ -77,4 +87,5 @@ def run_once(
         warmup_s=ran.tables.warmup_s,
         warnings=ran.warnings,
     )
+    _unfreed_s += record.cpu_seconds
     return Done(record, ran.facts, ran.tables, recorder)

@@ -215,6 +215,8 @@ class Platform:
                 # The collector need not look through the platform again and again while it runs.
                 gc.freeze()
                 self.simulate()
+                # Nor through what the run has made, as it would at once afterwards.
+                gc.freeze()
         finally:
             gc.unfreeze()
         scenario = self._loaded.scenario

@@ -1,0 +1,24 @@
+"""One run after another in one process."""
+
+from __future__ import annotations
+
+import gc
+
+import pytest
+
+from feitian_sim.experiments import single_run
+from feitian_sim.experiments.progress import ProgressReporter
+from feitian_sim.kernel import no_collection
+from feitian_sim.kuafu.rpc import Kuafu
+from feitian_sim.scenario import load_text
+
+
+def test_the_platforms_of_earlier_runs_are_freed(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(single_run, "_FREE_AFTER_S", 0.0)
+    loaded = load_text("name: bare\nduration: 1s\ncluster: {racks: 1, machines_per_rack: 2}\n")
+    platforms = []
+    with no_collection():
+        for run in range(2):
+            single_run.run_once(loaded, run, ProgressReporter(None, 2, 1.0))
+            platforms.append(sum(type(one) is Kuafu for one in gc.get_objects()))
+    assert platforms[0] == platforms[1]
