@@ -294,7 +294,7 @@ def _both_attempts_count(patch: Patch, hit: Hit) -> None:
             task.leave(worker)
             table.move(instance, ENDED)
             table.machine[instance], table.attempt[instance] = machine, attempt
-            self.commits.ended(task.number, instance, result.worker)
+            self.commits.ended(result.piece, machine, result.worker)
 
     patch.setattr(JobMaster, "_ended_well", ended)
 

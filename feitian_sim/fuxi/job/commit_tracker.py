@@ -53,9 +53,11 @@ class CommitTracker:
         self._attempt = attempt
         self._references = references
         self._number = 0
-        # The worker that has the result, by task and instance.
-        self._ended: dict[tuple[int, int], int] = {}
+        # The results for the next snapshot, and those in the one that is being written.
+        self._ended: list[_Entry] = []
         self._under_way: list[_Entry] = []
+        # Whether results may have been lost since the last snapshot began. The next one does not contain those.
+        self._has_losses = False
         #: Counts commits and losses, so that cached lists of outputs are known to be out of date.
         self.changes = 0
         #: Whether the durable snapshot is out of date.
@@ -63,29 +65,30 @@ class CommitTracker:
         #: Whether the next snapshot should be written now: it contains the last result of a task.
         self.is_urgent = False
 
-    def ended(self, task: int, instance: int, worker: int) -> None:
+    def ended(self, piece: Piece, machine: int, worker: int) -> None:
         """An instance has a valid result."""
-        self._ended[task, instance] = worker
+        self._ended.append((piece, machine, worker))
         self.dirty = True
-        table = self._tasks[task].table
+        table = self._tasks[piece[0]].table
         if not table.by_state[RUNNING] and not table.by_state[WAITING]:
             self.is_urgent = True
 
     def lost(self) -> None:
-        """The output of a committed instance is lost."""
+        """The output of an instance that has ended is lost."""
         self.changes += 1
-        self.dirty = True
+        self.dirty = self._has_losses = True
 
     def begin(self) -> Snapshot:
         """The snapshot to write now."""
         self._number += 1
         self.dirty = self.is_urgent = False
-        ended, self._ended = self._ended, {}
-        self._under_way = []
-        for (number, instance), worker in ended.items():
-            table = self._tasks[number].table
-            if table.state[instance] == ENDED:
-                self._under_way.append(((number, instance, table.attempt[instance]), table.machine[instance], worker))
+        self._under_way, self._ended = self._ended, []
+        if self._has_losses:
+            self._has_losses = False
+            latest = {entry[0][:2]: entry for entry in self._under_way}
+            self._under_way = [
+                entry for (task, instance), entry in latest.items() if self._tasks[task].table.state[instance] == ENDED
+            ]
         return Snapshot(
             self._attempt,
             self._number,

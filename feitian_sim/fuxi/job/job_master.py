@@ -317,7 +317,7 @@ class JobMaster:
             task.late.pop(instance, None)
         table.move(instance, ENDED)
         table.worker[instance], table.machine[instance], table.attempt[instance] = NONE, machine, attempt
-        self.commits.ended(task.number, instance, result.worker)
+        self.commits.ended(result.piece, machine, result.worker)
         for other in others:
             if instance in other.ahead:
                 task.take_ahead(other, instance)

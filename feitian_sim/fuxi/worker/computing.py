@@ -39,11 +39,12 @@ class _Computation:
 class WorkerCores:
     """The cores of one worker, with its computations under way."""
 
-    __slots__ = ("_account", "_app", "_computing", "_millicores", "_owner", "_sim", "_under_way", "_work")
+    __slots__ = ("_account", "_app", "_computing", "_millicores", "_owner", "_pace", "_sim", "_under_way", "_work")
 
     def __init__(self, computing: Computing, worker: WorkerProcess, owner: Owner) -> None:
         self._computing = computing
         self._sim = computing.machine.sim
+        self._pace = computing.pace
         self._owner = owner
         self._app = worker.app.name
         self._millicores = worker.unit.vector[0]
@@ -65,8 +66,7 @@ class WorkerCores:
         self._go(one)
 
     def _go(self, one: _Computation) -> None:
-        pace = self._computing.pace
-        takes_ns = one.left_ns if pace == 1.0 else int(one.left_ns * pace)
+        takes_ns = one.left_ns if self._pace == 1.0 else int(one.left_ns * self._pace)
         self._sim.call_later(takes_ns, self._owner.run, self._over, one, one.parts)
 
     def _over(self, one: _Computation, parts: int) -> None:
@@ -86,11 +86,12 @@ class WorkerCores:
                 self._account.cpu.change(-self._millicores)
             self._work = 0
 
-    def change_pace(self, pace_before: float) -> None:
-        """Go on with the computations at the machine's present pace."""
+    def change_pace(self, pace: float) -> None:
+        """Go on with the computations at another pace."""
+        before, self._pace = self._pace, pace
         for one in self._under_way:
             done_ns = self._sim.now - one.since_ns
-            one.left_ns = max(0, one.left_ns - (done_ns if pace_before == 1.0 else int(done_ns / pace_before)))
+            one.left_ns = max(0, one.left_ns - (done_ns if before == 1.0 else int(done_ns / before)))
             one.since_ns = self._sim.now
             one.parts += 1
             self._go(one)
@@ -128,7 +129,8 @@ class Computing:
 
     def pace_changed(self) -> None:
         """The machine or the runtime has become slower or faster."""
-        before, self.pace = self.pace, self._pace_now()
-        if self.pace != before:
+        pace = self._pace_now()
+        if pace != self.pace:
+            self.pace = pace
             for cores in self._workers:
-                cores.change_pace(before)
+                cores.change_pace(pace)

@@ -20,7 +20,7 @@ class Reporter:
     """Reports to an application master. ``take``: gives workers the work that is in an answer."""
 
     __slots__ = (
-        "_config", "_endpoint", "_is_busy", "_is_stopped", "_ready", "_results", "_take", "_unbegun", "address", "app",
+        "_config", "_endpoint", "_is_stopped", "_ready", "_results", "_take", "_unbegun", "_under_way", "address", "app",
     )  # fmt: skip
 
     def __init__(
@@ -35,8 +35,8 @@ class Reporter:
         self._ready: list[WorkerProcess] = []
         self._results: list[Result] = []
         self._unbegun: list[tuple[int, Any]] = []
-        # Whether a report is under way or will be sent again.
-        self._is_busy = False
+        # The report that is under way or will be sent again.
+        self._under_way: WorkersReady | Results | None = None
         self._is_stopped = False
 
     def stop(self) -> None:
@@ -46,14 +46,14 @@ class Reporter:
     def ready(self, worker: WorkerProcess) -> None:
         """A worker is ready and idle."""
         self._ready.append(worker)
-        if not self._is_busy:
+        if self._under_way is None:
             self._report()
 
     def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
         """A worker's work has ended; ``unbegun``: (worker, piece) of what it hands back."""
         self._results += results
         self._unbegun += unbegun
-        if not self._is_busy:
+        if self._under_way is None:
             self._report()
 
     def _report(self) -> None:
@@ -62,30 +62,31 @@ class Reporter:
         if self._results or self._unbegun:
             results, self._results = tuple(self._results), []
             unbegun, self._unbegun = tuple(self._unbegun), []
-            self._send(Results(name, machine, results, unbegun))
+            self._under_way = Results(name, machine, results, unbegun)
+            self._send()
             return
         ready = [worker for worker in self._ready if worker.state == RUNNING]
         if ready:
             unit = ready[0].unit
             self._ready = [worker for worker in ready if worker.unit is not unit]
             workers = tuple(worker.number for worker in ready if worker.unit is unit)
-            self._send(WorkersReady(name, machine, unit.number, workers))
+            self._under_way = WorkersReady(name, machine, unit.number, workers)
+            self._send()
 
-    def _send(self, report: WorkersReady | Results) -> None:
-        self._is_busy = True
+    def _send(self) -> None:
         if self._is_stopped or self.app.ended:
             return
 
-        def failed(_: CallError) -> None:
-            self._endpoint.owner.call_later(self._config.retry, self._send, report)
-
         self.address = self.app.address
-        self._endpoint.call(self.address, report, self._config.call, self._answered, failed)
+        self._endpoint.call(self.address, self._under_way, self._config.call, self._answered, self._failed)
+
+    def _failed(self, _: CallError) -> None:
+        self._endpoint.owner.call_later(self._config.retry, self._send)
 
     def _answered(self, answer: Assign | Heard) -> None:
-        self._is_busy = False
+        self._under_way = None
         # A later master gives the workers work itself.
         if type(answer) is Assign and not self.app.ended and answer.attempt >= self.app.attempt:
             self._take(self.app, answer)
-        if not self._is_busy and (self._results or self._unbegun or self._ready):
+        if self._under_way is None and (self._results or self._unbegun or self._ready):
             self._report()

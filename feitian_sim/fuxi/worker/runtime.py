@@ -41,6 +41,11 @@ from feitian_sim.pangu.client import PanguClient
 class WorkerRuntime:
     """The runtime of one machine through all its incarnations."""
 
+    __slots__ = (
+        "_config", "_identities", "_kuafu", "_make_pangu", "_pangu", "_reporters", "_table", "computing", "daemon",
+        "datacenter", "endpoint", "machine", "owner", "sim",
+    )  # fmt: skip
+
     def __init__(
         self,
         sim: Simulation,

@@ -10,6 +10,7 @@ from fake_world import FakeWorld, assert_done, mapreduce, task_plan
 from feitian_sim.fuxi.config.jobs import JobConfig
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan
 from feitian_sim.fuxi.job.snapshot import decoded
+from feitian_sim.fuxi.worker_messages import Result
 from feitian_sim.kernel import MILLISECOND, SECOND
 
 
@@ -254,3 +255,20 @@ def test_places_are_kept_while_what_was_made_of_them_may_be_lost() -> None:
     world.run(until=lambda: len(world.committed) == 8)
     places = [record.machines is not None for record in decoded(world.stored).tasks]
     assert places == [True, True, False]
+
+
+def test_a_result_is_committed_only_by_a_snapshot_that_contains_it() -> None:
+    """A result is lost, a snapshot begins without it, and the result is reported again while that is being written."""
+    world = FakeWorld(mapreduce())
+    world.start()
+    world.run(until=lambda: bool(world.begun))
+    core, order = world.core, world.begun[0]
+    assert core is not None
+    result = Result(order.worker, order.piece, True)
+    core.results(order.machine, [result], world.now_ns)
+    core.output_lost(order.task, order.machine, world.now_ns)
+    assert not core.commits.begin().tasks[order.task].done[order.instance]
+    core.results(order.machine, [result], world.now_ns)
+    assert core.commits.saved() == []
+    assert core.commits.begin().tasks[order.task].done[order.instance]
+    assert core.commits.saved() == [(order.piece, order.machine, order.worker)]
