@@ -83,6 +83,11 @@ class Dependencies:
     ) -> None:
         self._power_of = power_of or {}
         self._needed_by = needed_by or {}
+        # The leaders that the servers of each role need. An elected role may have a process on every machine.
+        self._needed: dict[str, list[str]] = {}
+        for leader, roles in self._needed_by.items():
+            for role in roles:
+                self._needed.setdefault(role, []).append(leader)
         units = {(group, *_unit(group, subject)): None for subject in subjects for group in self.groups_of(subject)}
         self._sizes = Counter((group, sort) for group, sort, _ in units)
 
@@ -93,8 +98,10 @@ class Dependencies:
         yield _Reach.ITSELF, subject
         if place != rack:
             yield _Reach.MACHINE, place
-        for leader, roles in self._needed_by.items():
-            if subject == leader or sort_of(subject) in roles:
+        if subject in self._needed_by:
+            yield _Reach.LEADER, subject
+        for leader in self._needed.get(sort_of(subject), ()):
+            if leader != subject:
                 yield _Reach.LEADER, leader
         if rack:
             yield _Reach.RACK, rack

@@ -63,7 +63,7 @@ class ActiveMaster(ActiveLeader[Term]):
             # One that moves has a second place.
             instances[table.index(target)] -= 1
         racks = np.bincount(table.rack, weights=instances, minlength=1)
-        wanted, stolen = np.sum([host.demand for host in hosts], axis=0)
+        wanted, stolen = map(sum, zip((0, 0), *[host.demand for host in hosts], strict=True))
         sim.emit(
             HostsSampled(
                 int(there.sum()),

@@ -95,7 +95,9 @@ class EcsCell:
         for host in self.hosts.values():
             host.hearts = self._hearts
             context.host(host.daemon)
-        sim.probes.append(lambda: self.active_master.sample(sim, self.hosts.values()))
+        # The machines that are hosts or have been.
+        self._opened: dict[str, EcsHost] = {}
+        sim.probes.append(lambda: self.active_master.sample(sim, self._opened.values()))
         sim.final_probes.append(lambda: self.active_master.tell_places(sim))
         #: Called when instances can be made; None when they can.
         self._waiting: list[Callable[[], object]] | None = []
@@ -140,7 +142,8 @@ class EcsCell:
         """A worker of Fuxi is ready, so its machine is a host: see
         :class:`~feitian_sim.fuxi.service.program.WorkerProgram`."""
         amounts = self._resources.amounts()
-        self.hosts[context.machine.name].open(context.owner, amounts["cpu"], amounts["memory"])
+        host = self._opened[context.machine.name] = self.hosts[context.machine.name]
+        host.open(context.owner, amounts["cpu"], amounts["memory"])
         self._look_if_ready()
 
     def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
@@ -159,8 +162,10 @@ class EcsCell:
 
     def _look_if_ready(self, needed: int = 0) -> None:
         """Let those begin that wait, when the images and the hosts are there."""
-        there = sum([1 for host in self.hosts.values() if host.held[0]])
-        if self._waiting is None or not self._has_images or there < (needed or self._count):
+        needed = needed or self._count
+        if self._waiting is None or not self._has_images or len(self._opened) < needed:
+            return
+        if sum([1 for host in self._opened.values() if host.held[0]]) < needed:
             return
         waiting, self._waiting = self._waiting, None
         for then in waiting:
