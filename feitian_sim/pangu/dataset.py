@@ -25,7 +25,7 @@ class Dataset:
     """The files by number, and their chunks, which are numbered through the files."""
 
     file_sizes: Ints
-    chunks_per_file: Ints
+    chunks_per_file: Column
     #: Bytes of each chunk: all of a file's chunks are full but the last.
     lengths: Column
 
@@ -51,7 +51,7 @@ def cut(sizes: Ints, chunk_size_bytes: int) -> Dataset:
     ends = np.cumsum(counts)
     lengths = np.full(int(ends[-1]), chunk_size_bytes, dtype=narrowest(0, chunk_size_bytes))
     lengths[ends - 1] = sizes - (counts - 1) * chunk_size_bytes
-    return Dataset(sizes, counts, compact(lengths))
+    return Dataset(sizes, compact(counts), compact(lengths))
 
 
 def laid_out(

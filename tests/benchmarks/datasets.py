@@ -17,18 +17,23 @@ from tests.benchmarks.line import Line
 
 CHUNKS, FEW = 10_000_000, 2_000
 
+#: The loss of a machine writes to every column that takes no memory before.
 HELD = """
+import ctypes, sys
 from pathlib import Path
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.wiring import build
 loaded = load_text('''
 name: large
-duration: 1s
+duration: 80s
 cluster: {racks: 50, machines_per_rack: 20, machine: {disks: 12, disk: hdd-2tb}}
-pangu: {dataset: {bytes: 640000GiB, file_size: 1GiB}}
-''')
-build(loaded, 0).run()
-print(next(line.split()[1] for line in Path("/proc/self/status").read_text().splitlines() if "VmHWM" in line))
+pangu: {dataset: {bytes: %dGiB, file_size: 1GiB}, heartbeat: {timeout: 1m}, repair: {per_cluster: 1}}
+faults: [{kind: machine-loss, at: 10s, target: {machine: r3/m3}}]
+''' % (int(sys.argv[1]) // 16))
+platform = build(loaded, 0)
+platform.run()
+ctypes.CDLL(None).malloc_trim(0)
+print(*(line.split()[1] for line in Path("/proc/self/status").read_text().splitlines() if line[:5] in ("VmHWM", "VmRSS")))
 """
 
 
@@ -49,8 +54,17 @@ def lines() -> Iterator[Line]:
         one_by_one_s = (process_time() - began) / FEW * CHUNKS
         yield Line(f"placing all at once, {kind}", one_by_one_s / spent_s, "x", "chunk by chunk")
     yield Line("an hour of repairs forgotten", forgetting(), "x", "time of noting them", at_most=10.0)
-    kib = int(subprocess.run([sys.executable, "-c", HELD], capture_output=True, text=True, check=True).stdout)
-    yield Line("10^7 chunks held, whole process", kib / 1024, "MiB", "peak resident memory", at_most=2048.0)
+    (_, tenth_kib), (peak_kib, kib) = held_kib(CHUNKS // 10), held_kib(CHUNKS)
+    yield Line("10^7 chunks held, whole process", peak_kib / 1024, "MiB", "peak resident memory", at_most=1024.0)
+    each_bytes = 1024 * (kib - tenth_kib) / (CHUNKS - CHUNKS // 10)
+    yield Line("a chunk in 3 replicas, after a fault", each_bytes, "B", "resident memory", at_most=4 * 2**30 / 1.6e8)
+
+
+def held_kib(chunks: int) -> tuple[int, int]:
+    """The resident memory of a process that holds so many chunks: its peak, and at the end of a run."""
+    done = subprocess.run([sys.executable, "-c", HELD, str(chunks)], capture_output=True, text=True, check=True)
+    peak_kib, kib = map(int, done.stdout.split())
+    return peak_kib, kib
 
 
 def forgetting() -> float:

@@ -8,6 +8,7 @@ the master orders it dropped.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from functools import lru_cache
 
 import numpy as np
 import numpy.typing as npt
@@ -16,6 +17,7 @@ from feitian_sim.hardware import Disk, DiskFull, Machine
 from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
+from feitian_sim.pangu.columns import Column, narrowest
 from feitian_sim.pangu.content import Extent, checksum, overwritten, unwritten
 
 Ints = npt.NDArray[np.int64]
@@ -363,10 +365,18 @@ def _nothing(*_: object) -> None:
     """A callback that does nothing."""
 
 
-def _turns(capacities: list[int], count: int) -> Ints:
+@lru_cache(maxsize=16)
+def _round_robin(disks: int, count: int) -> Column:
+    """So many turns of equal disks; read-only, since all servers with as many disks share the column."""
+    turns = (np.arange(count) % disks).astype(narrowest(0, disks - 1))
+    turns.flags.writeable = False
+    return turns
+
+
+def _turns(capacities: list[int], count: int) -> Column:
     """A disk for each of ``count`` replicas, in turn, in proportion to the disks' capacities."""
     if len(dict.fromkeys(capacities)) <= 1:
-        return np.arange(count, dtype=np.int64) % max(1, len(capacities))
+        return _round_robin(max(1, len(capacities)), 1 << count.bit_length())[:count]
     # Turn k of a disk comes when k + 1/2 of its parts have passed.
     parts = [-(-count * capacity // sum(capacities)) for capacity in capacities]
     disks = np.repeat(np.arange(len(capacities)), parts)

@@ -320,7 +320,7 @@ class ReplicaStore:
 
 def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Row:
     # Replicas move between disks one by one, so that column is never constant.
-    on = disks.astype(narrowest(0, int(disks.max(initial=0))))
+    on = disks.astype(narrowest(0, int(disks.max(initial=0))), copy=False)
     return chunks.astype(_NUMBER), compact(versions), compact(lengths), on
 
 

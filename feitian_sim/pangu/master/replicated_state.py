@@ -10,7 +10,6 @@ from collections import OrderedDict
 from typing import assert_never
 
 import numpy as np
-import numpy.typing as npt
 
 from feitian_sim.pangu.columns import Column
 from feitian_sim.pangu.master.chunk_table import ChunkTable
@@ -131,7 +130,7 @@ class MasterState:
                 assert_never(record)
         return ()
 
-    def load_dataset(self, chunks_per_file: npt.NDArray[np.int64], lengths: Column) -> int:
+    def load_dataset(self, chunks_per_file: Column, lengths: Column) -> int:
         """Load the preloaded files into an empty state (the snapshot at time 0); returns their first chunk."""
         first = self.chunks.count
         ends = first + np.concatenate([np.zeros(1, dtype=np.int64), np.cumsum(chunks_per_file)])
