@@ -18,7 +18,7 @@ from feitian_sim.authority.facts import Allowed, CapabilityLookedAt, Denied, Tot
 from feitian_sim.authority.messages import RENEWAL
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Holder, Need, Verdict
-from feitian_sim.zhongkui import Capability, Grant, Keyring, Proof, Reason, Revocations, answers, verify
+from feitian_sim.zhongkui import Capability, Grant, Keyring, Reason, Revocations, answer, answers, verify
 from feitian_sim.zhongkui.verify import permits
 
 
@@ -120,12 +120,12 @@ class Authorizer:
         """A machine has verified the capabilities of this credential before time 0."""
         self.trust(machine).known_before[credential.subject] = None
 
-    def login(self, credential: Any, nonce: bytes) -> tuple[Proof, int]:
+    def login(self, credential: Any, nonce: bytes) -> tuple[bytes, int]:
         """The proof that the subject holds its key, and what making it costs."""
         self.cpu_ns += self._config.sign_cpu
-        return Proof(credential.key, credential.subject, nonce), self._config.sign_cpu
+        return answer(self.signatures, credential.key, credential.subject, nonce), self._config.sign_cpu
 
-    def authenticate(self, subject: str, nonce: bytes, proof: Proof) -> Verdict:
+    def authenticate(self, subject: str, nonce: bytes, proof: bytes) -> Verdict:
         """Whether the proof is the subject's, for this challenge."""
         self.logins += 1
         self.cpu_ns += self._config.verify_cpu

@@ -98,7 +98,7 @@ class ConnectionEnd:
         self.last_ns = kuafu.sim.now
         # Proofs by which local processes answered the challenge; None once the other end has accepted it. By
         # incarnation: a connection would keep the whole memory of processes that have died.
-        self.proofs: dict[int, object | None] = {}
+        self.proofs: dict[int, bytes | None] = {}
         # The stream in this direction, while faults act on single messages: the last number sent, the last number
         # delivered, and early messages by number.
         self.sent = 0

@@ -83,11 +83,11 @@ class Guard(Protocol):
         """A machine has known what this credential holds since before time 0."""
         ...
 
-    def login(self, credential: Credential, nonce: bytes) -> tuple[object, int]:
+    def login(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
         """At the caller: the proof that the subject holds its key, and the processor time to make it."""
         ...
 
-    def authenticate(self, subject: str, nonce: bytes, proof: Any) -> Verdict:
+    def authenticate(self, subject: str, nonce: bytes, proof: bytes) -> Verdict:
         """At the server: whether ``proof`` answers the challenge ``nonce`` for ``subject``."""
         ...
 

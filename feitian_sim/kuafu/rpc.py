@@ -179,7 +179,7 @@ class Kuafu:
             proxy = end.near
             proxy.free_ns = max(proxy.free_ns, self.sim.now) + cpu_ns
 
-    def authenticate(self, end: ConnectionEnd, caller: Endpoint, proof: object, machine: Machine) -> str:
+    def authenticate(self, end: ConnectionEnd, caller: Endpoint, proof: bytes, machine: Machine) -> str:
         """At the server: check the caller's proof. Returns the reason for a refusal, or an empty text."""
         subject = caller.credential.subject
         verdict = self.guard.authenticate(subject, end.connection.nonce, proof)

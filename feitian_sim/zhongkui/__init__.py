@@ -15,7 +15,7 @@ every port are in ``authority``.
 """
 
 from feitian_sim.zhongkui.capability import PERMISSIONS, Capability, Grant, delegated, signed
-from feitian_sim.zhongkui.challenge import Proof, answers
+from feitian_sim.zhongkui.challenge import answer, answers
 from feitian_sim.zhongkui.keyring import Keyring, SigningKey
 from feitian_sim.zhongkui.keys import KeyPair, Signatures, key_pair
 from feitian_sim.zhongkui.resources import BadPattern, Pattern
@@ -30,11 +30,11 @@ __all__ = [
     "KeyPair",
     "Keyring",
     "Pattern",
-    "Proof",
     "Reason",
     "Revocations",
     "Signatures",
     "SigningKey",
+    "answer",
     "answers",
     "delegated",
     "key_pair",

@@ -2,14 +2,9 @@
 
 Each session of two proxies has its own nonce, and the signed text names the subject. So a proof is worthless between
 others or for another subject.
-
-A signature is valid for the key and the text from which it was made. So the 64 bytes of a proof are computed, and
-verified, only when it is shown for another key, subject or challenge. A large cell opens millions of connections.
 """
 
 from __future__ import annotations
-
-from typing import NamedTuple
 
 from feitian_sim.zhongkui.encoding import encode
 from feitian_sim.zhongkui.keys import KeyPair, Signatures
@@ -19,24 +14,14 @@ _PURPOSE = encode("connection")
 _LENGTH_BYTES = 4
 
 
-class Proof(NamedTuple):
-    """The proof of ``subject``, made with ``key``, for a connection with the challenge ``nonce``."""
-
-    key: KeyPair
-    subject: str
-    nonce: bytes
-
-    @property
-    def signature(self) -> bytes:
-        """Its Ed25519 signature, 64 bytes."""
-        return self.key.sign(_message(self.subject, self.nonce))
+def answer(signatures: Signatures, key: KeyPair, subject: str, nonce: bytes) -> bytes:
+    """The proof for a connection with the challenge ``nonce``."""
+    return signatures.made(key, _message(subject, nonce))
 
 
-def answers(signatures: Signatures, public: bytes, subject: str, nonce: bytes, proof: Proof) -> bool:
+def answers(signatures: Signatures, public: bytes, subject: str, nonce: bytes, proof: bytes) -> bool:
     """Whether ``proof`` was made for this challenge and subject, with the private key that belongs to ``public``."""
-    if (proof.key.public, proof.subject, proof.nonce) == (public, subject, nonce):
-        return True
-    return signatures.are_right(public, _message(subject, nonce), proof.signature)
+    return signatures.are_right(public, _message(subject, nonce), proof)
 
 
 def _message(subject: str, nonce: bytes) -> bytes:

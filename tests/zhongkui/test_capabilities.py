@@ -17,17 +17,16 @@ from feitian_sim.zhongkui import (
     KeyPair,
     Keyring,
     Pattern,
-    Proof,
     Reason,
     Revocations,
     Signatures,
     SigningKey,
+    answer,
     answers,
     delegated,
     signed,
     verify,
 )
-from feitian_sim.zhongkui.challenge import _message
 from feitian_sim.zhongkui.encoding import NotCanonical, decode, encode
 from feitian_sim.zhongkui.verify import LONGEST_CHAIN, permits
 
@@ -81,14 +80,11 @@ def test_z1_keys_sign_as_rfc_8032_says(seed: str, public: str, message: str, sig
 
 def test_z1_a_challenge_is_answered_by_who_holds_the_key_for_this_subject_and_connection_only() -> None:
     signatures = Signatures()
-    proof = Proof(ANN, "ann", b"nonce")
+    proof = answer(signatures, ANN, "ann", b"nonce")
     assert answers(signatures, ANN.public, "ann", b"nonce", proof)
     assert not answers(signatures, ANN.public, "ann", b"another", proof)
     assert not answers(signatures, ANN.public, "anna", b"nonce", proof)
     assert not answers(signatures, BOB.public, "ann", b"nonce", proof)
-    assert signatures.verifications == 3
-    # The proof that was accepted at once has a signature that Ed25519 accepts.
-    assert signatures.are_right(ANN.public, _message("ann", b"nonce"), proof.signature)
 
 
 def test_a_key_is_made_from_32_bytes() -> None:
