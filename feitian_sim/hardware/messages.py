@@ -32,6 +32,8 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.topology import Station
 
 _UNSERVED = -1
+#: Draws of jitter that are computed at once for a new pair of machines: a connection and a few calls need as many.
+_FIRST_JITTERS = 16
 _UNHARMED = MessageFault()
 
 
@@ -143,10 +145,12 @@ class Messenger:
         self._latency = network.latency
         self._jitter_ns = network.latency.jitter
         self._shared = network.shared
-        self._outlets: dict[int, _Outlet] = {}
-        self._inlets: dict[int, _Inlet] = {}
+        self._outlets: defaultdict[int, _Outlet] = defaultdict(_Outlet)
+        self._inlets: defaultdict[int, _Inlet] = defaultdict(_Inlet)
         self._pairs: defaultdict[Station, dict[Station, _Pair]] = defaultdict(dict)
         self._losses: dict[tuple[int, int], Stream] = {}
+        # The few different latencies of paths: a million pairs share these objects.
+        self._ways: dict[int, int] = {}
         self._next_number = 0
         # Messages held before clogged links: when each would have arrived, the message and its path.
         self._held: list[tuple[int, _Message, tuple[int, ...]]] = []
@@ -372,15 +376,15 @@ class Messenger:
 
     def _meet(self, source: Station, target: Station) -> _Pair:
         path = self._network.topology.route(source.index, target.index)
-        nominal = self._network.links.nominal_bytes_per_s
+        nominal, way_ns = self._network.links.nominal_bytes_per_s, self._network.links.way_ns(path)
         pair = self._pairs[source][target] = _Pair(
             source,
             target,
             path,
-            way_ns=self._network.links.way_ns(path),
-            jitter=self._sim.stream("network", f"{source.name}>{target.name}", "jitter"),
-            outlet=self._outlets.setdefault(source.index, _Outlet()),
-            inlet=self._inlets.setdefault(target.index, _Inlet()),
+            way_ns=self._ways.setdefault(way_ns, way_ns),
+            jitter=self._sim.private_stream("network", f"{source.name}>{target.name}", "jitter", _FIRST_JITTERS),
+            outlet=self._outlets[source.index],
+            inlet=self._inlets[target.index],
             out_bytes_per_s=nominal(path[0]) if path else 0.0,
             in_bytes_per_s=nominal(path[-1]) if path else 0.0,
         )

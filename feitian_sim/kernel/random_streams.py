@@ -8,6 +8,7 @@ same for every numpy version; any draw can also be asked for by number.
 
 from __future__ import annotations
 
+from array import array
 from collections.abc import MutableSequence, Sequence
 from hashlib import blake2b
 from typing import Any, TypeVar
@@ -60,20 +61,21 @@ def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:
 class Stream:
     """Random stream: one keyed sequence of uniform draws.
 
-    A decision spends one uniform; distributions turn it into a value by their inverse CDF.
+    A decision spends one uniform; distributions turn it into a value by their inverse CDF. ``first_block``: how many
+    draws are computed at the first one; it changes the speed and never the draws.
     """
 
     __slots__ = ("_around", "_around_number", "_key", "_left", "_length", "_made")
 
-    def __init__(self, key: int) -> None:
+    def __init__(self, key: int, first_block: int = _FIRST_LENGTH) -> None:
         self._key = key
-        # Draws that were computed and not used yet, the next one last.
-        self._left: list[float] = []
+        # Draws that were computed and not used yet, the next one last. In a list each would take four times the memory.
+        self._left = array("d")
         self._made = 0
-        self._length = _FIRST_LENGTH
+        self._length = first_block
         # The block of four draws around the one last asked for by number: its neighbours are often asked for next.
         self._around_number = -1
-        self._around: list[float] = []
+        self._around: Sequence[float] = ()
 
     @property
     def count(self) -> int:
@@ -107,10 +109,10 @@ class Stream:
         if length < _LARGEST_BLOCK:
             self._length = 4 * length
         if length > _FEW:
-            self._left += _to_uniform(numbers)[::-1].tolist()
+            self._left.frombytes(_to_uniform(numbers[::-1]).tobytes())
         else:
             # Most streams give a few draws.
-            self._left += _few_uniforms(numbers)[::-1]
+            self._left.fromlist(_few_uniforms(numbers)[::-1])
 
     def at(self, number: int) -> float:
         """Draw ``number`` (from 0), without advancing the stream."""

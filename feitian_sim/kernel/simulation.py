@@ -356,6 +356,10 @@ class Simulation(simpy.Environment):
             self._streams[key] = stream
         return stream
 
+    def private_stream(self, name: str, entity: str, purpose: str, first_block: int) -> Stream:
+        """As :meth:`stream`, but a new object that the simulation does not keep: for a caller that asks only once."""
+        return Stream(stream_key(self.seed, self.run_number, name, entity, purpose), first_block)
+
     def random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
         """16 random bytes that depend on this identity only, without a stream: for keys and challenges."""
         return _secret(*self._secrets_of, name, entity, purpose)
