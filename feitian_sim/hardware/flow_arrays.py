@@ -1,6 +1,7 @@
 """Arrays that describe a network's flows and links to the compiled solver, and the meaning of their rows.
 
-They are two-dimensional, a row per attribute, so that a compiled function takes five arrays instead of twenty.
+They are two-dimensional, a row per attribute, so that a compiled function takes five arrays instead of twenty. They lie
+in memory column by column (Fortran order), since the solver reads most attributes of a flow or link together.
 """
 
 from __future__ import annotations

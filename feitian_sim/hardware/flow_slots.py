@@ -62,12 +62,12 @@ class Slots:
         """The arrays in the form that the solver takes, for links of these capacities."""
         if self._net is None or self._net.capacity is not capacity:
             more = len(capacity) - self._links.shape[1]
-            self._links = np.concatenate([self._links, np.full((GROWING + 1, more), NONE, dtype=np.int64)], axis=1)
+            self._links = _longer(self._links, more, NONE)
             self._most = np.concatenate([self._most, np.zeros(more)])
             crossings = 2 * self._crossings.shape[1] + len(self.own_cap)
             self._net = Net(
                 *(self._ints, self._floats, self._crossings, self._links, capacity, self._most),
-                link_floats=np.zeros((WAITS_AT + 1, len(capacity))),
+                link_floats=np.zeros((WAITS_AT + 1, len(capacity)), order="F"),
                 heap_share=np.zeros(crossings),
                 heap_entry=np.zeros(crossings, dtype=np.int64),
             )
@@ -160,8 +160,8 @@ class Slots:
     def _grow(self) -> None:
         old = self._ints.shape[1]
         new = max(_FIRST_SLOTS, 2 * old)
-        self._ints = np.concatenate([self._ints, np.zeros((PLACE + 1, new - old), dtype=np.int64)], axis=1)
-        self._floats = np.concatenate([self._floats, np.zeros((BEFORE + 1, new - old))], axis=1)
+        self._ints = _longer(self._ints, new - old, 0)
+        self._floats = _longer(self._floats, new - old, 0)
         # Single numbers are read and written through memory views, at a third of numpy's cost.
         self._int_rows: list[Any] = [row.data for row in self._ints]
         self._float_rows: list[Any] = [row.data for row in self._floats]
@@ -189,7 +189,14 @@ class Slots:
     def _lay_out(self) -> None:
         flows, stride = self._ints.shape[1], self._stride
         self._ints[FIRST] = np.arange(flows) * stride
-        self._crossings: Ints = np.full((FLOW + 1, flows * stride), NONE, dtype=np.int64)
+        self._crossings: Ints = np.full((FLOW + 1, flows * stride), NONE, dtype=np.int64, order="F")
         self._crossings[FLOW] = np.repeat(np.arange(flows), stride)
         self._crossed_links = self._crossings[LINK].data
         self._net = None
+
+
+def _longer(table: Any, columns: int, value: int) -> Any:
+    """A copy of a table with so many more columns, which are filled with this value."""
+    longer = np.full((table.shape[0], table.shape[1] + columns), value, dtype=table.dtype, order="F")
+    longer[:, : table.shape[1]] = table
+    return longer
