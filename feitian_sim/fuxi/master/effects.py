@@ -2,17 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
 from typing import Any, Literal
 
 from feitian_sim.fuxi.master.hard_records import HardRecord
-from feitian_sim.kernel import Fact
+from feitian_sim.kernel import Fact, record
 
 #: The kind of a message, by which its answer is recognised: allowances and orders to a Tubo, grants to an application.
 Stream = Literal["allow", "start", "end-master", "end-app", "grant"]
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Reply:
     """Answer the request with this ticket."""
 
@@ -20,7 +19,7 @@ class Reply:
     message: Any
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Refuse:
     """Refuse the request with this ticket, and say why."""
 
@@ -28,7 +27,7 @@ class Refuse:
     why: str
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Send:
     """Send a message; its answer comes back through ``Master.answered``, as None when there is none.
 
@@ -42,14 +41,14 @@ class Send:
     app: str = ""
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Keep:
     """Write a record of hard state; ``Master.kept(record)`` is called when it is written."""
 
     record: HardRecord
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Emit:
     """Publish a fact."""
 

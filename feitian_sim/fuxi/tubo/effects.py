@@ -2,33 +2,32 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
-
 from feitian_sim.fuxi.process_table import AppHere, Process
+from feitian_sim.kernel import record
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Start:
     """Launch a process; ``Tubo.up`` or ``Tubo.failed`` is called with the outcome."""
 
     process: Process
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class Kill:
     """End a process; ``Tubo.gone`` is called when it is gone."""
 
     process: Process
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class TellApp:
     """Notify an application master of processes that have ended (``app.gone``)."""
 
     app: AppHere
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class TakenIn:
     """An allowance has been taken; for checkers."""
 

@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from feitian_sim.kernel import record
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class SeekPiece:
     """A machine to a package's tracker: which piece shall I fetch next, and from where? The answer, ``PieceAt``, may
     come late.
@@ -29,7 +29,7 @@ class SeekPiece:
         return 160 + self.pieces // 8
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class PieceAt:
     """Tracker to machine: fetch this piece from the machine ``source``, or from the source of packages if that is empty.
 
@@ -45,7 +45,7 @@ class PieceAt:
         return 96
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class SendPiece:
     """Machine to machine: write this piece to this disk of mine. Answered by ``PieceSent`` when it is there."""
 
@@ -60,7 +60,7 @@ class SendPiece:
         return 128
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class PieceSent:
     """The piece is on the requested disk."""
 
@@ -70,7 +70,7 @@ class PieceSent:
         return 64
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class FindPackage:
     """Machine to the source machine: how large is this package? Answered by ``PackageFound``."""
 
@@ -82,7 +82,7 @@ class FindPackage:
         return 128
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class PackageFound:
     """The source machine has the package."""
 
@@ -94,7 +94,7 @@ class PackageFound:
         return 64
 
 
-@dataclass(frozen=True, slots=True)
+@record
 class SendRange:
     """Machine to the source machine: write this part of a package to this disk of mine. Answered by ``PieceSent``."""
 
