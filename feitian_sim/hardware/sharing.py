@@ -93,8 +93,9 @@ class SharedLink:
     """A disk's or a card's link that small requests share with bulk transfers."""
 
     __slots__ = (
-        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_owed_ns", "_owed_ratio",
-        "_piece_bytes", "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns", "_use", "flows",
+        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_only_class", "_owed_ns",
+        "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns",
+        "_use", "flows",
     )  # fmt: skip
 
     def __init__(self, engine: FlowEngine, link: int, piece_bytes: int, config: SharingConfig) -> None:
@@ -105,6 +106,8 @@ class SharedLink:
         self._online = config.weight("online")
         #: Classes of the bulk transfers on the link, by slot. While there is none, small requests need not ask.
         self.flows: dict[int, TrafficClass] = {}
+        # The class of all bulk transfers since there was none; None if they had several.
+        self._only_class: TrafficClass | None = None
         # As of the last solve: the share of the link that bulk transfers use, the time that they are owed for each
         # nanosecond of a small request, the time of a piece.
         self._solves = -1
@@ -124,6 +127,9 @@ class SharedLink:
         if not self.flows:
             self._anchor_ns = self.bulk_ns(now_ns)
             self._since_ns = now_ns
+            self._only_class = traffic_class
+        elif traffic_class != self._only_class:
+            self._only_class = None
         self.flows[slot] = traffic_class
 
     def bulk_ns(self, at_ns: int) -> int:
@@ -178,7 +184,10 @@ class SharedLink:
         rate, capacity = engine.load_of(self._link, self.flows)
         self._use = use = min(1.0, rate / capacity) if capacity else 0.0
         if use:
-            share = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
+            if self._only_class is not None:
+                share = engine.weights[self._only_class] / self._online
+            else:
+                share = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
             self._owed_ratio = share if use >= _FULL else min(share, use / (1.0 - use))
             self._piece_ns = int(self._piece_bytes / capacity * SECOND) or 1
 

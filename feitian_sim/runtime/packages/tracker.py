@@ -42,6 +42,8 @@ class _Member:
     #: The pieces that it is fetching, as bits.
     fetching: int = 0
     uploads: int = 0
+    #: Its requests that wait.
+    waits: int = 0
 
 
 class Tracker:
@@ -68,6 +70,9 @@ class Tracker:
         self._imports: dict[str, int] = {}
         self._seeding = 0
         self._waiting: dict[int, _Member] = {}
+        # As bits: the pieces that waiting machines miss, and maybe more; all pieces while one of them misses none. While
+        # none of these is available, the waiting requests are not looked at.
+        self._wanted = 0
         # All downloads, in order of time.
         self._under_way: dict[tuple[str, int], int] = {}
         self.asked_ns = 0
@@ -83,12 +88,21 @@ class Tracker:
         self._learn(member, ask.have)
         if not member.missing:
             return [(ticket, NOTHING), *self._serve_waiting(now_ns)]
+        answers = self._serve_waiting(now_ns)
+        answer = self._serve(member, now_ns)
+        if answer is not None:
+            return [*answers, (ticket, answer)]
         self._waiting[ticket] = member
-        return self._serve_waiting(now_ns)
+        member.waits += 1
+        self._note_missing(member)
+        return answers
 
     def answer_now(self, ticket: int) -> list[Answer]:
         """Answer a waiting request now, before it times out."""
-        return [] if self._waiting.pop(ticket, None) is None else [(ticket, NOTHING)]
+        if ticket not in self._waiting:
+            return []
+        self._waiting.pop(ticket).waits -= 1
+        return [(ticket, NOTHING)]
 
     # State
 
@@ -115,9 +129,15 @@ class Tracker:
                 self._count[piece] -= 1
             self._unlist(member, lost)
         fresh, member.have = have & ~member.have, have
-        member.missing = self._all & ~(have | member.fetching)
+        self._note_missing(member)
         if member.uploads < self._config.uploads:
             self._list(member, fresh)
+
+    def _note_missing(self, member: _Member) -> None:
+        """The pieces that a machine has or is fetching have changed, or it begins to wait."""
+        member.missing = self._all & ~(member.have | member.fetching)
+        if member.waits:
+            self._wanted |= member.missing or self._all
 
     def _has_not(self, name: str) -> None:
         """A machine could not send a piece: do not use it as a source until it reports its pieces again."""
@@ -131,7 +151,7 @@ class Tracker:
         if coming is None:
             return
         member.fetching &= ~(1 << piece)
-        member.missing = self._all & ~(member.have | member.fetching)
+        self._note_missing(member)
         del self._under_way[member.name, piece]
         self._count[piece] -= 1
         if not coming[0]:
@@ -177,22 +197,36 @@ class Tracker:
     def _serve_waiting(self, now_ns: int) -> list[Answer]:
         """Answer the requests for which there is a piece now, in the order in which they came."""
         answers = []
-        available, may_seed = self._available, self._may_seed
+        wanted, may_seed = 0, self._may_seed
         for ticket, member in self._waiting.items():
-            missing = member.missing
-            if not (may_seed or (missing & available and missing & self._givable(member))):
-                if not available:
+            if not may_seed:
+                if not self._wanted & self._available:
                     break
-                if missing:
+                if member.missing and not member.missing & self._available:
+                    wanted |= member.missing
                     continue
-            answer = self._choose(member, missing) if missing else NOTHING
-            answers.append((ticket, answer))
-            if missing:
-                self._begin(member, answer, now_ns)
-                available, may_seed = self._available, self._may_seed
+            answer = self._serve(member, now_ns)
+            if answer is None:
+                wanted |= member.missing
+            else:
+                answers.append((ticket, answer))
+                may_seed = self._may_seed
+        else:
+            self._wanted = wanted
         for ticket, _ in answers:
-            del self._waiting[ticket]
+            self._waiting.pop(ticket).waits -= 1
         return answers
+
+    def _serve(self, member: _Member, now_ns: int) -> PieceAt | None:
+        """The answer to a machine's request, whose download begins with it; None if the request has to wait."""
+        missing = member.missing
+        if not missing:
+            return NOTHING if self._available or self._may_seed else None
+        if not self._may_seed and not missing & self._givable(member):
+            return None
+        answer = self._choose(member, missing)
+        self._begin(member, answer, now_ns)
+        return answer
 
     def _givable(self, member: _Member) -> int:
         """The pieces that some machine can send to this one."""
@@ -227,7 +261,7 @@ class Tracker:
     def _begin(self, member: _Member, answer: PieceAt, now_ns: int) -> None:
         member.coming[answer.piece] = (answer.source, now_ns)
         member.fetching |= 1 << answer.piece
-        member.missing &= ~member.fetching
+        self._note_missing(member)
         self._under_way[member.name, answer.piece] = now_ns
         self._count[answer.piece] += 1
         if not answer.source:
