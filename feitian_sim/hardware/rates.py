@@ -23,6 +23,9 @@ from feitian_sim.hardware.flow_arrays import Ints, Net
 _BEFORE_COMPILING, _BEFORE_LOADING = 250_000, 30_000
 #: So many flows outside the region of a solve cost as much as one within it.
 _PASSED_PER_SOLVED = 1000
+#: The parts of the solver that make arrays. The others are compiled without counting references, which would take a
+#: sixth of the time of a large solve.
+_ALLOCATING = ("_solve_region", "solve", "_used_links", "_cap_levels")
 
 Update = Callable[[Net, Ints, Any, Any, bool, bool, int], tuple[int, int, int, int]]
 _spent = 0.0
@@ -93,7 +96,7 @@ def compiled() -> Update:
     for module in (max_min, incremental_rates):
         for part in vars(module).values():
             if getattr(part, "__module__", "") == module.__name__ and part is not incremental_rates.update:
-                register_jitable(part)
+                register_jitable(_nrt=part.__name__ in _ALLOCATING)(part)
     return cast(Update, njit(cache=True)(incremental_rates.update))
 
 
