@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
@@ -44,6 +44,8 @@ class QueryParts:
     contents: dict[str, Any]
     #: Finds the master for a process on a machine.
     directory: Callable[[Any], Any]
+    #: For facts only: the rows of each query whose end was written, or None once that end was published.
+    ends: dict[str, int | None] = field(default_factory=dict)
 
 
 class Queries:
@@ -64,6 +66,9 @@ class Queries:
         for query in list(self._log.all(Query).values()):
             if query.state in ("waiting", "running"):
                 self._go_on(query)
+            elif query.id in parts.ends:
+                # The master before may have gone between the write and its answer.
+                self._tell_end(query)
 
     @property
     def waiting(self) -> int:
@@ -169,9 +174,20 @@ class Queries:
 
     def _close(self, query: Query, code: str, text: str) -> None:
         failed = replace(query, state="failed", code=code, error=text)
-        self._log.write((failed,), lambda: self._ended(failed, 0))
+        self._note_rows(query, 0)
+        self._log.write((failed,), lambda: self._ended(failed))
 
-    def _ended(self, query: Query, rows: int) -> None:
+    def _note_rows(self, query: Query, rows: int) -> None:
+        if self._parts.ends.get(query.id, 0) is not None:
+            self._parts.ends[query.id] = rows
+
+    def _tell_end(self, query: Query) -> None:
+        """Publish the end of a query, unless another master has done so."""
+        rows, self._parts.ends[query.id] = self._parts.ends[query.id], None
+        if rows is not None:
+            self._sim.emit(QueryEnded(query.id, query.project, query.began_ns, query.code, rows))
+
+    def _ended(self, query: Query) -> None:
         """The end of a query is durable. The next one of its project may run."""
         project = query.project
         self._compiled.pop(query.id, None)
@@ -180,7 +196,7 @@ class Queries:
             self._tell_quota(project)
             if self._waiting[project]:
                 self._admit(self._log.all(Query)[self._waiting[project].popleft()])
-        self._sim.emit(QueryEnded(query.id, query.project, query.began_ns, query.code, rows))
+        self._tell_end(query)
         for call in self._asked.pop(query.id, ()):
             call.reply(m.StatementIs(query))
 
@@ -216,12 +232,12 @@ class Queries:
             call.reply(m.Committed(error.text))
 
     def _commit(self, query: Query, compiled: Compiled, asked: m.CommitQuery, done: Callable[[], object]) -> None:
-        rows = sum(file.rows for file in asked.files)
+        self._note_rows(query, sum(file.rows for file in asked.files))
         finished = replace(query, state="finished")
 
         def durable() -> None:
             self._sim.trace(FilesCommitted, query.id, " ".join(file.path for file in asked.files))
-            self._ended(finished, rows)
+            self._ended(finished)
             done()
 
         statement = compiled.statement
