@@ -20,7 +20,8 @@ the distance that its rate gives them. The bulk transfers stand still for the ti
 whole pieces. Where they do not use all of a disk or card, its free time is used up first.
 
 Approximations: while a transfer stands still, no other gets what it leaves free on other links. A change of rates moves
-the borders of pieces. The way of a disk's head back to the data of a bulk transfer takes no time.
+the borders of pieces. A transfer that is smaller than a piece holds others up as a whole piece does, so a very slow disk
+needs a small ``disk_piece``. The way of a disk's head back to the data of a bulk transfer takes no time.
 """
 
 from __future__ import annotations

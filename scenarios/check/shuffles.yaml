@@ -6,6 +6,8 @@ description: >-
   For `feitian check`: the cell of `check/queries.yaml` with a query that shuffles every row of its table. Half of the machines read
   their disks slowly. So an instance has the rows of some machines long before it has those of the others.
 cluster:
+  # The default would take half a minute on a slow disk, and the sync of a master would wait for it.
+  sharing: {disk_piece: 4kB}
   machines:
     - name: slow
       per_rack: 1

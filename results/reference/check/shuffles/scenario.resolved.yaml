@@ -91,7 +91,7 @@ cluster:
     online: 8.0
     normal: 4.0
     background: 1.0
-    disk_piece: 1280KiB
+    disk_piece: 4kB
     card_piece: 64KiB
   power:
     racks_per_domain: 1
