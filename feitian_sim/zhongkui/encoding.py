@@ -39,6 +39,8 @@ def _encode(value: Value) -> bytes:
     if isinstance(value, bytes):
         return _framed(b"b", value)
     if isinstance(value, tuple):
+        if set(map(type, value)) == {str}:
+            return _texts(value)
         return _framed(b"l", b"".join(map(_encode, value)))
     raise TypeError(f"a {type(value).__name__} is not encoded")
 
@@ -47,6 +49,11 @@ def _encode(value: Value) -> bytes:
 @lru_cache(maxsize=1024)
 def _text(value: str) -> bytes:
     return _framed(b"t", value.encode())
+
+
+@lru_cache(maxsize=64)
+def _texts(values: tuple[str, ...]) -> bytes:
+    return _framed(b"l", b"".join(map(_text, values)))
 
 
 def _framed(tag: bytes, body: bytes) -> bytes:

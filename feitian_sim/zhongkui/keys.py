@@ -1,6 +1,6 @@
 """Key pairs, and signatures that are verified once.
 
-Ed25519 (Bernstein et al., CHES 2011; RFC 8032) by the ``cryptography`` library. A signature is a pure function of key
+Ed25519 (Bernstein et al., CHES 2011; RFC 8032) by libsodium, through PyNaCl. A signature is a pure function of key
 and message. The result of each verification is therefore remembered for the whole simulation, and recent results across
 simulations. The processor time of a verification is charged elsewhere, at every simulated server that verifies.
 """
@@ -11,8 +11,9 @@ from functools import lru_cache
 from hashlib import blake2b
 from typing import Any
 
-from cryptography.exceptions import InvalidSignature
-from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
+from nacl import bindings as sodium
+from nacl.exceptions import CryptoError
+from nacl.signing import VerifyKey
 
 SEED_BYTES = 32
 _ID_BYTES = 8
@@ -23,14 +24,13 @@ _REMEMBERED = 1 << 14
 class KeyPair:
     """Keys of a subject, made from 32 secret bytes. Raises ValueError for another number of bytes."""
 
-    __slots__ = ("_seed", "public")
+    __slots__ = ("_secret", "public")
 
     def __init__(self, seed: bytes) -> None:
         if len(seed) != SEED_BYTES:
             raise ValueError(f"a key is made from {SEED_BYTES} bytes, not {len(seed)}")
-        self._seed = seed
-        #: 32 bytes.
-        self.public = _private(seed).public_key().public_bytes_raw()
+        #: The public key has 32 bytes.
+        self.public, self._secret = sodium.crypto_sign_seed_keypair(seed)
 
     @property
     def key_id(self) -> str:
@@ -39,7 +39,7 @@ class KeyPair:
 
     def sign(self, message: bytes) -> bytes:
         """The signature of ``message``, 64 bytes."""
-        return _signature(self._seed, message)
+        return _signature(self._secret, message)
 
 
 @lru_cache(_REMEMBERED)
@@ -49,13 +49,8 @@ def key_pair(seed: bytes) -> KeyPair:
 
 
 @lru_cache(_REMEMBERED)
-def _private(seed: bytes) -> Ed25519PrivateKey:
-    return Ed25519PrivateKey.from_private_bytes(seed)
-
-
-@lru_cache(_REMEMBERED)
-def _signature(seed: bytes, message: bytes) -> bytes:
-    return _private(seed).sign(message)
+def _signature(secret: bytes, message: bytes) -> bytes:
+    return sodium.crypto_sign(message, secret)[: sodium.crypto_sign_BYTES]
 
 
 def key_id(public: bytes) -> str:
@@ -98,7 +93,7 @@ def _digest(public: bytes, message: bytes, signature: bytes) -> bytes:
 @lru_cache(_REMEMBERED)
 def _verified(public: bytes, message: bytes, signature: bytes) -> bool:
     try:
-        Ed25519PublicKey.from_public_bytes(public).verify(signature, message)
-    except (InvalidSignature, ValueError):
+        VerifyKey(public).verify(message, signature)
+    except CryptoError:
         return False
     return True
