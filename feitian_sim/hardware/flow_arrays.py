@@ -19,9 +19,9 @@ NONE = -1
 NEVER = 2**63 - 1
 
 #: Rows of ``flow_ints``: where the flow's path begins among the crossings, and its length; the link that limits it (its
-#: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer; its finish time; its
-#: position in the order in which flows began.
-FIRST, LENGTH, BOUND, IS_MEMBER, SINCE_NS, FINISH_NS, PLACE = range(7)
+#: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer; its finish time, NEVER
+#: in a slot without a moving flow.
+FIRST, LENGTH, BOUND, IS_MEMBER, SINCE_NS, FINISH_NS = range(6)
 #: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MOST: the flow's rate if it were
 #: alone, the least of its cap and its links. BEFORE: its rate before it was solved for.
 RATE, REMAINING, WEIGHT, CAP, MOST, BEFORE = range(6)
@@ -43,7 +43,7 @@ FALLEN = -1.0
 class Net(NamedTuple):
     """A network's flows and links as arrays, one column per flow, crossing (a link on a path) or link.
 
-    ``flow_ints`` int64[7, flows], ``flow_floats`` float64[6, flows], ``crossings`` int64[4, crossings], ``link_ints``
+    ``flow_ints`` int64[6, flows], ``flow_floats`` float64[6, flows], ``crossings`` int64[4, crossings], ``link_ints``
     int64[6, links], ``link_floats`` float64[4, links]: the rows are named above. ``capacity`` float64[links], bytes per
     second; ``most`` float64[links], the sum of the highest possible rates of the flows on each link. ``heap_share`` and
     ``heap_entry``: room for the heap of a region's links and caps.

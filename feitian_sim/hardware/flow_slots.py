@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection, Mapping
 from typing import Any
 
 import numpy as np
@@ -14,16 +15,18 @@ from feitian_sim.hardware.flow_arrays import (
     FIRST,
     FLOW,
     GROWING,
+    HEAD,
+    IS_FREE,
     IS_MEMBER,
     LENGTH,
     LINK,
     NEVER,
     NONE,
-    PLACE,
     PREVIOUS,
     RATE,
     REMAINING,
     SINCE_NS,
+    TAIL,
     WAITS_AT,
     WEIGHT,
     Floats,
@@ -36,7 +39,7 @@ _FIRST_SLOTS = 64
 #: Room for the links of a path; all paths get more when one is longer.
 _FIRST_STRIDE = 8
 #: Up to so many flows, a loop finds those that are due sooner than numpy does.
-_FEW = 64
+_FEW = 24
 
 
 class Slots:
@@ -46,7 +49,7 @@ class Slots:
     """
 
     def __init__(self) -> None:
-        self._ints: Ints = np.zeros((PLACE + 1, 0), dtype=np.int64)
+        self._ints: Ints = np.zeros((FINISH_NS + 1, 0), dtype=np.int64)
         self._floats: Floats = np.zeros((BEFORE + 1, 0))
         self._links: Ints = np.zeros((GROWING + 1, 0), dtype=np.int64)
         self._most: Floats = np.zeros(0)
@@ -59,7 +62,10 @@ class Slots:
         self._grow()
 
     def net(self, capacity: Floats) -> Net:
-        """The arrays in the form that the solver takes, for links of these capacities."""
+        """The arrays in the form that the solver takes, for links of these capacities.
+
+        If the solver must rebuild the lists of the links, they are empty.
+        """
         if self._net is None or self._net.capacity is not capacity:
             more = len(capacity) - self._links.shape[1]
             self._links = _longer(self._links, more, NONE)
@@ -72,16 +78,20 @@ class Slots:
                 heap_entry=np.zeros(crossings, dtype=np.int64),
             )
             self.must_relist |= more > 0
+        if self.must_relist:
+            self._links[HEAD] = self._links[TAIL] = NONE
+            self._links[IS_FREE] = 0
+            self._most.fill(0.0)
         return self._net
 
     def take(self, path: tuple[int, ...], size_bytes: float, weight: float, cap: float, now_ns: int) -> int:
-        """Allocate and fill a slot; the flow has no position in the order yet."""
+        """Allocate and fill a slot; the flow has no rate yet."""
         if not self._free:
             self._grow()
         slot = self._free.pop()
         self._write_path(slot, path)
         ints, floats = self._int_rows, self._float_rows
-        ints[BOUND][slot] = ints[PLACE][slot] = NONE
+        ints[BOUND][slot] = NONE
         ints[IS_MEMBER][slot], ints[SINCE_NS][slot], ints[FINISH_NS][slot] = 0, now_ns, NEVER
         floats[RATE][slot], floats[REMAINING][slot], floats[WEIGHT][slot] = 0.0, size_bytes, weight
         floats[CAP][slot] = self.own_cap[slot] = cap
@@ -104,31 +114,27 @@ class Slots:
         """Its present rate, bytes per second."""
         return float(self.rates[slot])
 
-    def place(self, slot: int) -> int:
-        """Its position in the order in which the flows began, or NONE."""
-        return int(self._int_rows[PLACE][slot])
+    def stop(self, slot: int) -> None:
+        """The flow has ended: it is never due."""
+        self.finish_ns[slot] = NEVER
 
-    def put_in_place(self, slot: int, place: int) -> None:
-        """Set the flow's position in that order."""
-        self._int_rows[PLACE][slot] = place
+    def still(self, moving: Mapping[int, int]) -> list[int]:
+        """The flows that make no progress, in order; ``moving`` as for :meth:`due`."""
+        slots = (self._floats[RATE] <= 0.0).nonzero()[0].tolist()
+        return sorted(moving.keys() & slots, key=moving.__getitem__)
 
-    def still(self, slots: Ints) -> list[int]:
-        """The flows among ``slots`` that make no progress."""
-        still: list[int] = slots[self._floats[RATE, slots] <= 0.0].tolist()
-        return still
-
-    def due(self, slots: Ints, now_ns: int) -> list[int]:
-        """The flows among ``slots`` that are finished by now; NONE is skipped."""
-        if len(slots) <= _FEW:
+    def due(self, moving: Mapping[int, int], now_ns: int) -> list[int]:
+        """The flows that are finished by now, in order. ``moving``: all flows that have a rate, each with its turn."""
+        if len(moving) <= _FEW:
             finish_ns = self.finish_ns
-            return [slot for slot in slots.tolist() if finish_ns[slot] <= now_ns and slot != NONE]
-        # A gap reads the last column, whose flow may be due: hence the second condition.
-        due: list[int] = slots[(self._ints[FINISH_NS, slots] <= now_ns) & (slots != NONE)].tolist()
-        return due
+            return [slot for slot in moving if finish_ns[slot] <= now_ns]
+        return sorted((self._finish_row <= now_ns).nonzero()[0].tolist(), key=moving.__getitem__)
 
-    def next_finish_ns(self, slots: Ints) -> int:
-        """The earliest finish time of the flows among ``slots``; NONE is skipped."""
-        return int(self._ints[FINISH_NS, slots[slots != NONE]].min(initial=NEVER))
+    def next_finish_ns(self, moving: Collection[int]) -> int:
+        """The earliest finish time of all flows that have a rate."""
+        if len(moving) <= _FEW:
+            return int(min(map(self.finish_ns.__getitem__, moving), default=NEVER))
+        return int(self.finish_ns[self._finish_row.argmin()])
 
     def delivered(self, slot: int, size_bytes: int, now_ns: int) -> int:
         """Whole bytes delivered by now; changes nothing."""
@@ -161,6 +167,8 @@ class Slots:
         old = self._ints.shape[1]
         new = max(_FIRST_SLOTS, 2 * old)
         self._ints = _longer(self._ints, new - old, 0)
+        self._finish_row = self._ints[FINISH_NS]
+        self._finish_row[old:] = NEVER
         self._floats = _longer(self._floats, new - old, 0)
         # Single numbers are read and written through memory views, at a third of numpy's cost.
         self._int_rows: list[Any] = [row.data for row in self._ints]

@@ -18,11 +18,8 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from typing import Any, Protocol, get_args
 
-import numpy as np
-import numpy.typing as npt
-
 from feitian_sim.hardware import rates
-from feitian_sim.hardware.flow_arrays import NEVER, NONE
+from feitian_sim.hardware.flow_arrays import NEVER
 from feitian_sim.hardware.flow_slots import Slots
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
@@ -168,9 +165,9 @@ class FlowEngine:
         #: Told of every flow at its begin and at its end, where accounts are kept.
         self.accounting: Accounting | None = None
         self._slots = Slots()
-        # Slots of flows in the order in which they began, NONE where one has ended, and how many entries are in use.
-        self._order = np.zeros(64, dtype=np.int64)
-        self._in_order = 0
+        # Slots of flows whose first byte has arrived, in that order, each with its number in it.
+        self._moving: dict[int, int] = {}
+        self._turns = 0
         # Slots of flows that began and ended since the last solve.
         self._begun: dict[int, None] = {}
         self._ended: list[int] = []
@@ -259,12 +256,11 @@ class FlowEngine:
             shared.flows.pop(slot, None)
         if flow.owner is not None:
             flow.owner.forget_death(flow.owner_died)
-        place = self._slots.place(slot)
-        if place == NONE:
+        if self._moving.pop(slot, None) is None:
             # None of its bytes had arrived, so it took nothing from other flows.
             self._slots.give_back(slot)
             return
-        self._order[place] = NONE
+        self._slots.stop(slot)
         if slot in self._begun:
             del self._begun[slot]
             self._slots.give_back(slot)
@@ -353,11 +349,8 @@ class FlowEngine:
             self._solve()
 
     def _line_up(self, slot: int) -> None:
-        if self._in_order == len(self._order):
-            self._order = np.concatenate([self._order, np.zeros_like(self._order)])
-        self._order[self._in_order] = slot
-        self._slots.put_in_place(slot, self._in_order)
-        self._in_order += 1
+        self._moving[slot] = self._turns
+        self._turns += 1
         self._begun[slot] = None
 
     def _solve(self) -> None:
@@ -369,9 +362,9 @@ class FlowEngine:
         self._timer = self._later = None
         self._soon_ns = -1
         slots = self._slots
-        self._in_order, earliest, still, _ = rates.update(
+        still, _ = rates.update(
             slots.net(self._links.capacity),
-            self._order[: self._in_order],
+            self._moving,
             list(self._begun),
             self._ended,
             self._whole,
@@ -384,9 +377,10 @@ class FlowEngine:
         self._ended.clear()
         self._begun.clear()
         if still or self._stalled:
-            self._watch_stalls(self._order[: self._in_order])
-        if earliest != NEVER:
-            self._timer = self.sim.timer(int(earliest) - self.sim.now, self._end_due)
+            self._watch_stalls()
+        earliest_ns = slots.next_finish_ns(self._moving)
+        if earliest_ns != NEVER:
+            self._timer = self.sim.timer(earliest_ns - self.sim.now, self._end_due)
 
     def _end_due(self) -> None:
         self._timer = None
@@ -410,10 +404,10 @@ class FlowEngine:
         """
         slots, now_ns = self._slots, self.sim.now
         if not self._delay_ns:
-            return slots.due(self._order[: self._in_order], now_ns)
+            return slots.due(self._moving, now_ns)
         if now_ns > self._soon_ns:
             self._soon_ns = now_ns + self._delay_ns
-            self._soon = slots.due(self._order[: self._in_order], self._soon_ns)
+            self._soon = slots.due(self._moving, self._soon_ns)
         finish_ns = slots.finish_ns
         return [slot for slot in self._soon if finish_ns[slot] <= now_ns and slot in self._flows]
 
@@ -421,13 +415,13 @@ class FlowEngine:
         """The earliest finish time of all flows. Between two solves no finish time becomes earlier."""
         self._soon = [slot for slot in self._soon if slot in self._flows]
         next_ns: int = min(map(self._slots.finish_ns.__getitem__, self._soon), default=NEVER)
-        return next_ns if next_ns <= self._soon_ns else self._slots.next_finish_ns(self._order[: self._in_order])
+        return next_ns if next_ns <= self._soon_ns else self._slots.next_finish_ns(self._moving)
 
-    def _watch_stalls(self, active: npt.NDArray[np.int64]) -> None:
+    def _watch_stalls(self) -> None:
         for slot, flow in list(self._stalled.items()):
             if self._slots.rate(slot) > 0.0:
                 self._calm(flow, slot)
-        for slot in self._slots.still(active):
+        for slot in self._slots.still(self._moving):
             flow = self._flows[slot]
             if flow.stall is None:
                 flow.stall = self.sim.timer(self._stall_ns, self._give_up, flow)

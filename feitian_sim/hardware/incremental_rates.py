@@ -57,7 +57,6 @@ from feitian_sim.hardware.flow_arrays import (
     Net,
     ints,
 )
-from feitian_sim.hardware.flow_passes import clear_links, close_up, earliest_finish
 from feitian_sim.hardware.max_min import _pop, _push, solve
 
 #: A distance in nanoseconds beyond which a finish time counts as never.
@@ -70,27 +69,26 @@ _FEW_FLOWS = 16
 
 
 def update(
-    net: Net, order: Ints, begun: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
-) -> tuple[int, int, int, int]:
-    """Update rates and finish times.
+    net: Net, flows: int, order: Ints, begun: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
+) -> tuple[int, int]:
+    """Update rates and finish times of so many ``flows``.
 
-    ``order``: the flows in the order in which they began, NONE where one has ended; the gaps are closed here.
-    ``begun``, ``ended``: the flows that began and ended since the last update. ``whole``: solve for all. ``relist``:
-    paths have moved, so the lists of the links are rebuilt. Returns the number of flows in ``order``, the earliest
-    finish time, how many flows have none because they stand still, and how many were solved for.
+    ``order``: the flows in the order in which they began; it is read only if :func:`needs_order`. ``begun``, ``ended``:
+    the flows that began and ended since the last update. ``whole``: solve for all. ``relist``: paths have moved, so the
+    lists of the links were cleared and are rebuilt. Returns how many of the flows that were solved for stand still, and
+    how many were solved for.
     """
-    flows = close_up(net, order)
     # The first solve of few flows is a whole one, which removes the rounding of regions.
     alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(begun) + len(ended))
     if relist:
-        _relist(net, order[:flows])
+        _relist(net, order)
     else:
         for flow in ended:
             alone &= _leave_lists(net, flow)
         for flow in begun:
             alone &= _enter_lists(net, flow)
-    whole = whole or relist or flows < _FEW_FLOWS
-    region = ints(flows)
+    whole = needs_order(flows, whole, relist)
+    region = ints(len(begun) if alone else flows)
     size = 0
     if alone:
         _judge_links(net, ended)
@@ -104,14 +102,17 @@ def update(
     else:
         _judge_links(net, begun)
         _judge_links(net, ended)
-        for flow in order[:flows]:
+        for flow in order:
             region[size] = flow
             size += 1
             net.flow_floats[BEFORE, flow] = net.flow_floats[RATE, flow]
         solve(net, region)
-    _settle(net, region[:size], now_ns)
-    earliest, still = earliest_finish(net, order[:flows])
-    return flows, earliest, still, size
+    return _settle(net, region[:size], now_ns), size
+
+
+def needs_order(flows: int, whole: bool, relist: bool) -> bool:
+    """Whether an update of so many flows may solve for all of them."""
+    return whole or relist or flows < _FEW_FLOWS
 
 
 def _run_alone(net: Net, flow: int) -> None:
@@ -315,8 +316,7 @@ def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size:
 
 
 def _relist(net: Net, flows: Ints) -> None:
-    """Rebuild all data of links from that of flows."""
-    clear_links(net)
+    """Rebuild all data of links, which was cleared, from that of flows."""
     for flow in flows:
         _enter_lists(net, flow)
     _judge_links(net, flows)
@@ -378,13 +378,14 @@ def _leave_lists(net: Net, flow: int) -> bool:
     return alone
 
 
-def _settle(net: Net, region: Ints, now_ns: int) -> None:
-    """Update the flows whose rate changed.
+def _settle(net: Net, region: Ints, now_ns: int) -> int:
+    """Update the flows whose rate changed; returns how many of the region stand still.
 
     A flow whose rate did not change keeps its finish time, so that nothing is rounded twice. Finish times are whole
     nanoseconds, rounded up.
     """
     flow_ints, flow_floats = net.flow_ints, net.flow_floats
+    still = 0
     for flow in region:
         rate, before = flow_floats[RATE, flow], flow_floats[BEFORE, flow]
         if rate == before and flow_ints[FINISH_NS, flow] != NEVER:
@@ -395,8 +396,10 @@ def _settle(net: Net, region: Ints, now_ns: int) -> None:
             flow_ints[SINCE_NS, flow] = now_ns
         if rate <= 0.0:
             flow_ints[FINISH_NS, flow] = NEVER
+            still += 1
         elif flow_floats[REMAINING, flow] <= 0.0 or rate == inf:
             flow_ints[FINISH_NS, flow] = now_ns
         else:
             left_ns = flow_floats[REMAINING, flow] / rate * 1e9
             flow_ints[FINISH_NS, flow] = now_ns + ceil(left_ns) if left_ns < FAR else NEVER
+    return still

@@ -7,7 +7,7 @@ views, and compiles or loads when it has spent about as long with it.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from functools import cache
 from pathlib import Path
@@ -15,35 +15,32 @@ from typing import Any, cast
 
 import numpy as np
 
-from feitian_sim.hardware import flow_arrays, flow_passes, incremental_rates, max_min
+from feitian_sim.hardware import flow_arrays, incremental_rates, max_min
 from feitian_sim.hardware.flow_arrays import Ints, Net
 
 #: The flows in all plain solves of a process before it compiles, or loads what was compiled, at about 20 microseconds
 #: each.
 _BEFORE_COMPILING, _BEFORE_LOADING = 250_000, 30_000
-#: So many flows outside the region of a solve cost as much as one within it.
-_PASSED_PER_SOLVED = 1000
 #: The parts of the solver that make arrays. The others are compiled without counting references, which would take a
 #: sixth of the time of a large solve.
 _ALLOCATING = ("_solve_region", "solve", "_used_links", "_cap_levels")
 
-Update = Callable[[Net, Ints, Any, Any, bool, bool, int], tuple[int, int, int, int]]
-_spent = 0.0
+Update = Callable[[Net, int, Ints, Ints, Ints, bool, bool, int], tuple[int, int]]
+_spent = 0
 # The network that was solved last in the plain form, and its memory views.
 _viewed: tuple[Net, Net] | None = None
 
 
 def update(
-    net: Net, order: Ints, begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
-) -> tuple[int, int, int, int]:
+    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+) -> tuple[int, int]:
     """Update rates and finish times, as :func:`feitian_sim.hardware.incremental_rates.update` says."""
     global _spent  # What was compiled serves the whole process, too.
     if _spent < _BEFORE_LOADING or (_spent < _BEFORE_COMPILING and not _is_compiled()):
         found = plain(net, order, begun, ended, whole, relist, now_ns)
-        _spent += found[3] + len(order) / _PASSED_PER_SOLVED
+        _spent += found[1]
         return found
-    changes = np.array(begun, dtype=np.int64), np.array(ended, dtype=np.int64)
-    return compiled()(net, order, *changes, whole, relist, now_ns)
+    return fast(net, order, begun, ended, whole, relist, now_ns)
 
 
 def compile_now() -> None:
@@ -58,7 +55,7 @@ def _is_compiled() -> bool:
 
     What is older than any module compiled into it is deleted, since numba itself compares it with one of them only.
     """
-    sources = [Path(str(module.__file__)) for module in (incremental_rates, max_min, flow_arrays, flow_passes)]
+    sources = [Path(str(module.__file__)) for module in (incremental_rates, max_min, flow_arrays)]
     changed = max(source.stat().st_mtime for source in sources)
     kept = list(sources[0].parent.glob(f"__pycache__/{sources[0].stem}.update-*.nbi"))
     stale = [one for one in kept if one.stat().st_mtime <= changed]
@@ -69,8 +66,8 @@ def _is_compiled() -> bool:
 
 
 def plain(
-    net: Net, order: Ints, begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
-) -> tuple[int, int, int, int]:
+    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+) -> tuple[int, int]:
     """The plain form of :func:`update`.
 
     It reads memory views, whose elements are Python's own numbers, which are faster than numpy's.
@@ -79,27 +76,30 @@ def plain(
     view: Any = memoryview
     if _viewed is None or _viewed[0] is not net:
         _viewed = net, Net(*map(view, net))
-    return incremental_rates.update(_viewed[1], view(order), begun, ended, whole, relist, now_ns)  # type: ignore[arg-type]
+    return incremental_rates.update(_viewed[1], len(order), order, begun, ended, whole, relist, now_ns)  # type: ignore[arg-type]
+
+
+def fast(
+    net: Net, order: Collection[int], begun: list[int], ended: list[int], whole: bool, relist: bool, now_ns: int
+) -> tuple[int, int]:
+    """The compiled form of :func:`update`."""
+    flows = len(order)
+    listed = np.fromiter(order, np.int64, flows if incremental_rates.needs_order(flows, whole, relist) else 0)
+    changes = np.array(begun, dtype=np.int64), np.array(ended, dtype=np.int64)
+    return compiled()(net, flows, listed, *changes, whole, relist, now_ns)
 
 
 @cache
 def compiled() -> Update:
-    """The compiled form of :func:`update`; no fast-math, which would change the bits."""
+    """The solver as numba compiles it; no fast-math, which would change the bits."""
     _is_compiled()  # It deletes what is stale, also when :func:`compile_now` asks for the compiled form.
     from numba import njit
     from numba.extending import overload, register_jitable
 
     overload(flow_arrays.ints)(lambda count: lambda count: np.zeros(count, np.int64))
     overload(flow_arrays.floats)(lambda count: lambda count: np.zeros(count, np.float64))
-    for plain_pass, loop in flow_passes.LOOPS:
-        overload(plain_pass, strict=False)(_giving(loop))
     for module in (max_min, incremental_rates):
         for part in vars(module).values():
             if getattr(part, "__module__", "") == module.__name__ and part is not incremental_rates.update:
                 register_jitable(_nrt=part.__name__ in _ALLOCATING)(part)
     return cast(Update, njit(cache=True)(incremental_rates.update))
-
-
-def _giving(loop: Callable[..., Any]) -> Callable[..., Any]:
-    """The function by which numba chooses what to compile: ``loop``, whatever the types of the arguments."""
-    return lambda *_: loop

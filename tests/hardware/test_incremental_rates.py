@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
 import numpy as np
 import pytest
 
 from feitian_sim.hardware import incremental_rates, rates
-from feitian_sim.hardware.flow_arrays import NONE, Ints, Net
 from feitian_sim.hardware.flow_slots import Slots
 from tests.hardware.test_max_min import brute_force
 
@@ -21,7 +18,7 @@ class Book:
     """Flows between the machines of a tree, in slots, in the order in which they began."""
 
     def __init__(self, capacity: np.ndarray, compiled: bool = False) -> None:
-        self.solve = _compiled if compiled else rates.plain
+        self.solve = rates.fast if compiled else rates.plain
         self.slots = Slots()
         self.capacity = capacity
         self.order: list[int] = []
@@ -32,17 +29,11 @@ class Book:
         return slot
 
     def update(self, begun: list[int], ended: list[int], *, whole: bool) -> None:
-        order = np.array([NONE if slot in ended else slot for slot in self.order], dtype=np.int64)
-        flows, *_ = self.solve(self.slots.net(self.capacity), order, begun, ended, whole, self.slots.must_relist, 0)
+        self.order = [slot for slot in self.order if slot not in ended]
+        self.solve(self.slots.net(self.capacity), self.order, begun, ended, whole, self.slots.must_relist, 0)
         self.slots.must_relist = False
-        self.order = order[:flows].tolist()
         for slot in ended:
             self.slots.give_back(slot)
-
-
-def _compiled(net: Net, order: Ints, begun: list[int], ended: list[int], *options: Any) -> tuple[int, ...]:
-    changes = (np.array(slots, dtype=np.int64) for slots in (begun, ended))
-    return rates.compiled()(net, order, *changes, *options)
 
 
 def path(draws: np.random.Generator) -> tuple[int, ...]:

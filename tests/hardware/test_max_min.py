@@ -17,11 +17,8 @@ from feitian_sim.hardware.flow_slots import Slots
 def solved(paths: list[list[int]], capacity: list[float], weight: list[float], cap: list[float]) -> list[float]:
     slots = Slots()
     order = [slots.take(tuple(path), 1.0, share, most, 0) for path, share, most in zip(paths, weight, cap, strict=True)]
-    for place, slot in enumerate(order):
-        slots.put_in_place(slot, place)
-    flows = np.array(order)
     net = slots.net(np.array(capacity))
-    rates.plain(net, flows.copy(), flows.tolist(), [], True, False, 0)
+    rates.plain(net, order, order, [], True, False, 0)
     assert (net.link_ints[LOCAL] == NONE).all()
     assert not net.flow_ints[IS_MEMBER].any()
     return [slots.rate(slot) for slot in order]
