@@ -10,6 +10,7 @@ from __future__ import annotations
 
 from array import array
 from collections.abc import MutableSequence, Sequence
+from functools import lru_cache
 from hashlib import blake2b
 from typing import Any, TypeVar
 
@@ -43,9 +44,15 @@ _state = {
 
 def stream_key(seed: int, run: int, name: str, entity: str, purpose: str) -> int:
     """The 128-bit key of one stream; the parts are length-prefixed so that no two identities collide."""
-    first, second = str(seed), str(run)
-    text = f"{len(first)}:{first}{len(second)}:{second}{len(name)}:{name}{len(entity)}:{entity}{len(purpose)}:{purpose}"
-    return int.from_bytes(blake2b(text.encode(), digest_size=16).digest(), "big")
+    hashed = _hash_of_name(seed, run, name).copy()
+    hashed.update(f"{len(entity)}:{entity}{len(purpose)}:{purpose}".encode())
+    return int.from_bytes(hashed.digest(), "big")
+
+
+@lru_cache(256)
+def _hash_of_name(seed: int, run: int, name: str) -> blake2b:
+    """The hash of the parts that many streams share."""
+    return blake2b("".join(f"{len(part)}:{part}" for part in (str(seed), str(run), name)).encode(), digest_size=16)
 
 
 def philox(key: int, first: int, count: int) -> npt.NDArray[np.uint64]:

@@ -8,6 +8,8 @@ import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
+from concurrent.futures import ProcessPoolExecutor
+from multiprocessing import get_context
 from pathlib import Path
 from time import process_time
 
@@ -38,15 +40,18 @@ cluster: {racks: 3, machines_per_rack: 4, machine: {disks: 4}}
 pangu: {placement: pangu, dataset: {bytes: 200GB, file_size: 1GiB}}
 operations: [{kind: machine-drain, at: 5m, target: {rack: r2}}]
 """
+_ROUNDS = 3
 QUICKSTART = Path(__file__).resolve().parents[2] / "scenarios" / "quickstart.yaml"
 RUN = "import sys; from feitian_sim.cli.main import main; main(['run', sys.argv[1], '-q', '-o', sys.argv[2]])"
 
 
 def lines() -> Iterator[Line]:
     """Building, simulating, waiting, and a first run."""
-    # Once beforehand, so that no code is loaded within the times.
-    _loss(5)
-    (few_s, _), (_, _), (many_s, build_s) = (_loss(racks) for racks in (5, 50, 200))
+    # Each in a new process, which remembers no signatures. The lowest of some rounds: others on the machine only add.
+    with ProcessPoolExecutor(1, mp_context=get_context("spawn"), max_tasks_per_child=1) as pool:
+        rounds = [list(pool.map(_loss, (5, 50, 200))) for _ in range(_ROUNDS)]
+    (few_s, _), (some_s, _), (many_s, build_s) = map(min, zip(*rounds, strict=True))
+    yield Line("a machine is lost of 1,000: simulation", some_s / few_s, "x", "the same of 100 machines", at_most=1.5)
     yield Line("a machine is lost of 4,000: simulation", many_s / few_s, "x", "the same of 100 machines", at_most=1.5)
     yield Line("building 4,000 machines, each", 1e3 * build_s / 4000, "ms", "processor time", at_most=3.0)
     yield Line("both together", many_s + build_s, "s", "processor time", at_most=30.0)
