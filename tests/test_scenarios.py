@@ -1,17 +1,18 @@
-"""Every shipped scenario lints clean, runs, and gives the same digest again in the same process."""
+"""Every shipped scenario lints clean, runs, and gives the same digest again."""
 
 from __future__ import annotations
 
 from pathlib import Path
 
 import pytest
-from golden import SCENARIOS, shipped
+from golden import SCENARIOS, reference_of, shipped
 
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load
+from feitian_sim.scenario.wiring import build
 
 #: The beginning of each scenario; what it expects of its end is not looked at.
 BEGINNING = {"warmup": "0s", "runs": 1}
@@ -31,6 +32,11 @@ BEGINNINGS = {
     "yahoo-hdfs": {"pangu.dataset.bytes": "1TB", "cluster.machines_per_rack": 2},
     "tiered": {"pangu.dataset.bytes": "10GiB", "cluster.machines_per_rack": 2},
     "rebuild": {"pangu.dataset.bytes": "1TB"},
+    "copysets": {"pangu.dataset.bytes": "1TB"},
+    "balance": {"pangu.dataset.bytes": "1TB"},
+    "burst": {"pangu.dataset.bytes": "1TB"},
+    # As many racks, with a twentieth of the machines.
+    "spread-5000": {"cluster.machines_per_rack": 2},
     # A trace of which nothing falls into the run is refused: this is where its first disk fails.
     "disk-year": {"faults[0].trace.start": "2019-01-09T12:11:20-0500"},
 }
@@ -47,14 +53,19 @@ def test_its_beginning_runs_and_repeats(scenario: Path, tmp_path: Path, request:
     needs_trace = any(name in scenario.stem for name in ("flow-oracle", "disk-year", "alibaba", "openb"))
     data = request.getfixturevalue("data_dir") if needs_trace else None
     whole = load(scenario).scenario
-    # No more of one that is short itself. One that is to be checked says itself how long it must be.
-    duration = whole.duration if whole.check else min(10 * SECOND, whole.duration)
+    if whole.check:
+        # It says itself how long it must be. Its reference is the same run, made by another process.
+        reference = (reference_of(scenario) / "digest").read_text().strip()
+        assert feitian_sim.run(scenario, output=tmp_path).digest == reference
+        return
+    # No more of one that is short itself.
+    duration = min(10 * SECOND, whole.duration)
     beginning = {**BEGINNING, "duration": f"{duration}ns", **BEGINNINGS.get(scenario.stem, {})}
     if (whole.sample_every or 0) > duration:
         beginning["sample_every"] = beginning["duration"]
-    first, again = (
-        feitian_sim.run(scenario, overrides=beginning, output=tmp_path / name, data=data).digest for name in ("a", "b")
-    )
+    first = feitian_sim.run(scenario, overrides=beginning, output=tmp_path, data=data).digest
+    settings = [f"{key}={value}" for key, value in beginning.items()]
+    again = build(load(scenario, settings, data=[data] if data else [])).run().digest
     assert first == again
     assert len(first) == 32
 

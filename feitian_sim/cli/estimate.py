@@ -19,7 +19,7 @@ from feitian_sim.cli.output import number, print_json, print_table, quantity
 def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
     """Predict how much processor time and memory running FILE takes, with the possible error, and what takes most.
 
-    The beginning is simulated for a few seconds, so a short run is measured as a whole.
+    The beginning is simulated for about ten seconds, so a short run is measured as a whole.
     """
     from feitian_sim.experiments.estimate import estimate
     from feitian_sim.experiments.study import axes_of, points_of

@@ -15,7 +15,7 @@ from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.batched_limits import chunk_count
 from feitian_sim.scenario.roles import roles
 
-# Processor seconds on the core of :mod:`.estimate`. Of a strike and of a batch: fixed, and for each disk of the cluster.
+# Processor seconds as in :mod:`.estimate_pieces`. Of a strike and of a batch: fixed, and for each disk of the cluster.
 _START_S = 0.6
 _PER_DISK_S = 8e-5
 _PER_PLACED_S = 0.25e-6
@@ -23,6 +23,8 @@ _PER_STRIKE_S = 2e-4
 _PER_BATCH_S = (6e-4, 2e-8)
 _PER_QUEUED_S = 0.15e-6
 _PER_COPY_S = 1e-6
+#: Simulated seconds for the copies after one strike; in a run of years the figure hardly matters.
+_COPYING_S = 86_400.0
 #: Faults that cut servers off without stopping them.
 _CUTS = ("link-loss", "switch-loss")
 
@@ -32,8 +34,8 @@ def building_s(scenario: Scenario) -> float:
     return _START_S + scenario.cluster.disk_count * _PER_DISK_S + _pieces(scenario) * _PER_PLACED_S
 
 
-def foreseen_work(scenario: Scenario) -> Iterator[tuple[str, float, float]]:
-    """For each fault and drain: a name, the pieces that are copied, and the processor seconds."""
+def foreseen_work(scenario: Scenario) -> Iterator[tuple[str, float, float, float, float]]:
+    """For each fault and drain: a name, from when to when, the pieces that are copied, the processor seconds."""
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     batch_s = _PER_BATCH_S[0] + _PER_BATCH_S[1] * scenario.cluster.disk_count
     for fault in scenario.faults:
@@ -43,11 +45,19 @@ def foreseen_work(scenario: Scenario) -> Iterator[tuple[str, float, float]]:
         cost_s = names * (times * _PER_STRIKE_S + copied * batch_s) + pieces * (
             queued * _PER_QUEUED_S + copied * _PER_COPY_S
         )
-        yield f"repairs after {fault.kind}", pieces * copied, cost_s
+        yield f"repairs after {fault.kind}", *_span(fault, scenario), pieces * copied, cost_s
     for operation in scenario.operations:
         if operation.kind != "machine-add":
             pieces = _struck(operation, scenario, where, sim)[1]
-            yield "moves", pieces, 2 * pieces * _PER_COPY_S
+            yield "moves", *_span(operation, scenario), pieces, 2 * pieces * _PER_COPY_S
+
+
+def _span(fault: Any, scenario: Scenario) -> tuple[float, float]:
+    """From when to when a fault or an operation makes work."""
+    duration_s = scenario.duration / SECOND
+    if fault.at is not None:
+        return fault.at / SECOND, min(duration_s, fault.at / SECOND + _COPYING_S)
+    return fault.start / SECOND, min(duration_s, (fault.until or scenario.duration) / SECOND)
 
 
 def _pieces(scenario: Scenario) -> int:

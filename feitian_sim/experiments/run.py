@@ -15,7 +15,7 @@ from time import monotonic
 
 from feitian_sim.experiments import summary as summaries
 from feitian_sim.experiments.drawings import keep_drawings
-from feitian_sim.experiments.estimate import work_profile
+from feitian_sim.experiments.estimate_pieces import pieces_of
 from feitian_sim.experiments.event_files import recorder_for
 from feitian_sim.experiments.manifest import Began, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.progress import Listener, ProgressReporter
@@ -114,7 +114,7 @@ def _simulate(
 ) -> None:
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.twin else 0)
-    reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, work_profile(loaded))
+    reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, pieces_of(loaded) if listener else ())
     with refusing(folder.final):
         (folder.path / "scenario.resolved.yaml").write_text(loaded.resolved_yaml(), encoding="utf-8")
         copy_own_classes(loaded.policies, folder.path)

@@ -1,4 +1,7 @@
-"""`feitian estimate` and the progress bar against what shipped scenarios really take."""
+"""`feitian estimate` and the progress bar against what shipped scenarios really take.
+
+``python -m tests.benchmarks.estimates FILE...`` does so for other scenarios, however long they take.
+"""
 
 from __future__ import annotations
 
@@ -6,12 +9,11 @@ import json
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from math import inf
 from pathlib import Path
 
-from feitian_sim.experiments.estimate import estimate
-from feitian_sim.kernel import MissingDataError
-from feitian_sim.scenario import load
+from feitian_sim.cli.exit_codes import ExitCode
 from tests.benchmarks.line import Line
 
 SCENARIOS = Path(__file__).resolve().parents[2] / "scenarios"
@@ -41,50 +43,35 @@ print(json.dumps([cpu_s, peak_kib * 1024, max(wrong, default=0.0), last_s]))
 """
 
 
-def lines() -> Iterator[Line]:
+def lines(paths: Sequence[Path] = (), longest_s: float = LONGEST_S) -> Iterator[Line]:
     """For each shipped scenario the factor by which time and memory were missed, and the worst of the progress."""
-    # What a trace holds is not known before it is read: those are told apart.
-    progress: dict[bool, list[float]] = {False: [], True: []}
-    for path in sorted(SCENARIOS.rglob("*.yaml")):
-        name = path.relative_to(SCENARIOS).with_suffix("").as_posix()
-        try:
-            expected = estimate(load(path))
-        except MissingDataError:
+    for path in paths or sorted(SCENARIOS.rglob("*.yaml")):
+        name = f"{path.parent.name}/{path.stem}"
+        # In a process of its own, as the run: loading code is a part of both.
+        command = [sys.executable, "-m", "feitian_sim", "estimate", str(path), "--json"]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode == ExitCode.REFUSED and "FEITIAN_DATA" in done.stdout + done.stderr:
             yield Line(f"estimate {name}: its data is absent", 0, "", "set FEITIAN_DATA")
             continue
-        if expected.cpu_seconds > LONGEST_S:
-            yield Line(f"estimate {name}: left out, too long", expected.cpu_seconds, "s", "the estimate itself")
+        done.check_returncode()
+        expected = json.loads(done.stdout)
+        if expected["cpu_seconds"] > longest_s:
+            yield Line(f"estimate {name}: left out, too long", expected["cpu_seconds"], "s", "the estimate itself")
             continue
         with tempfile.TemporaryDirectory() as folder:
             done = subprocess.run(
                 [sys.executable, "-c", MEASURED, str(path), folder], capture_output=True, text=True, check=True
             )
         cpu_s, memory_bytes, wrong, simulated_s = json.loads(done.stdout.splitlines()[-1])
-        yield Line(
-            f"estimate {name}: time ({cpu_s:.0f} s)",
-            _factor(expected.cpu_seconds, cpu_s),
-            "x",
-            "the run itself",
-            at_most=2.0,
-        )
-        yield Line(
-            f"estimate {name}: memory ({memory_bytes >> 20} MiB)",
-            _factor(expected.memory_bytes, memory_bytes),
-            "x",
-            "the run itself",
-            at_most=2.0,
-        )
+        for what, found, told, words in (
+            ("time", cpu_s, expected["cpu_seconds"], f"{cpu_s:.0f} s, said {expected['cpu_seconds']:.0f}"),
+            ("memory", memory_bytes, expected["memory_bytes"], f"{memory_bytes >> 20} MiB"),
+        ):
+            yield Line(f"estimate {name}: {what} ({words})", max(told / found, found / told), "x", "the run", at_most=2.0)
         if simulated_s > 5:
-            progress[".csv" in path.read_text(encoding="utf-8")].append(wrong)
-    yield Line(
-        "time left from half-way on, of the whole",
-        max(progress[False], default=0.0),
-        "",
-        "runs of 5 s or more",
-        at_most=0.25,
-    )
-    yield Line("the same where a trace is replayed", max(progress[True], default=0.0), "", "runs of 5 s or more")
+            yield Line(f"time left {name}: error from half-way on", wrong, "", "the whole time", at_most=0.25)
 
 
-def _factor(expected: float, found: float) -> float:
-    return max(expected / found, found / expected)
+if __name__ == "__main__":
+    for line in lines([Path(name) for name in sys.argv[1:]], inf):
+        print(f"{line.what}: {line.value:.3g} {line.unit} {line.verdict}", flush=True)
