@@ -72,6 +72,8 @@ def planted(mutant: Mutant) -> Iterator[Counter]:
 
 
 _arenas: dict[tuple[str, str], Arena] = {}
+#: Whether a trial fails without any bug, by scenario, profile, seed and invariants: many bugs are found by the same one.
+_fails_anyway: dict[tuple[str, str, int, tuple[str, ...] | None], bool] = {}
 
 
 def arena_of(mutant: Mutant) -> Arena:
@@ -100,8 +102,12 @@ def hunted(mutant: Mutant, first: int, most: int, without: Collection[str] = ())
         hits += counter.hits
         # An error of the platform's own code cannot be switched off, but passed over.
         caught = finding.failed and finding.invariant not in without
-        if caught and judge(arena, trial).failed:
-            caught, innocent = False, innocent + 1
+        if caught:
+            key = (mutant.scenario, mutant.profile, seed, judging)
+            if key not in _fails_anyway:
+                _fails_anyway[key] = judge(arena, trial).failed
+            if _fails_anyway[key]:
+                caught, innocent = False, innocent + 1
         if caught:
             break
     return Hunted(caught, seed - first + 1, finding, hits, time.process_time() - began_s, innocent)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.catalogue import known_ids
-from tests.mutants.mutant import Mutant, hunted, shrunk
+from tests.mutants.mutant import Hunted, Mutant, hunted, shrunk
 from tests.mutants.oracles import finder_words, idle, unjustified
 from tests.mutants.replay import Replays, replays
 from tests.mutants.row import Alone, Row
@@ -32,8 +32,24 @@ _QUICK = (
     "OWN-280", "OWN-281", "OWN-282", "OWN-283",
 )  # fmt: skip
 _SEEDS = 40
+#: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
+#: entry that has gone out of date costs time and nothing else.
+_FOUND_BY = {
+    "NW-13": 3, "NW-15": 7, "OWN-07": 3, "OWN-08": 2, "OWN-17": 7, "NW-17": 3, "NW-18": 22, "NW-19": 3, "OWN-11": 16,
+    "OWN-12": 4, "OWN-14": 3, "OWN-18": 3, "OWN-28": 3, "OWN-21": 2, "OWN-24": 3, "OWN-80": 1, "OWN-89": 1,
+    "OWN-94": 1, "OWN-133": 25, "OWN-140": 3, "OWN-143": 11, "OWN-47": 8, "OWN-92": 7, "OWN-68": 1, "OWN-69": 1,
+    "OWN-71": 1, "OWN-120": 7, "OWN-121": 1, "OWN-224": 13, "OWN-227": 4, "OWN-210": 4, "RD-03": 1, "OD-03": 1,
+    "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
+    "EC-01": 2,
+}  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")
+
+
+def _found(mutant: Mutant) -> Hunted:
+    """The hunt over the first seeds, beginning with the one that is known."""
+    found = hunted(mutant, _FOUND_BY.get(mutant.id, 0), 1)
+    return found if found.caught and found.finding.invariant in mutant.expected else hunted(mutant, 0, _SEEDS)
 
 
 def test_ids_are_unique_and_accounted_for():
@@ -41,13 +57,14 @@ def test_ids_are_unique_and_accounted_for():
     assert len(set(ids)) == len(ids)
     assert not set(NOT_HERE) & set(ids)
     assert set(EQUIVALENT) <= set(ids)
+    assert all(name in _QUICK and seed < _SEEDS for name, seed in _FOUND_BY.items())
     assert sum(one.startswith("OWN-") for one in ids) >= 15
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if one.id in _QUICK], ids=lambda one: one.id)
 def test_a_planted_bug_is_found(mutant: Mutant):
-    found = hunted(mutant, 0, _SEEDS)
+    found = _found(mutant)
     assert found.hits, "the planted code never ran"
     assert found.caught, f"{mutant.what}: not found in {_SEEDS} seeds"
     assert found.finding.invariant in mutant.expected, found.finding.text
@@ -56,7 +73,7 @@ def test_a_planted_bug_is_found(mutant: Mutant):
 @pytest.mark.slow
 @pytest.mark.parametrize("mutant", [one for one in MUTANTS if one.id in _REPLAYED], ids=lambda one: one.id)
 def test_what_is_shrunk_fails_again_and_again_by_the_command_and_not_without_the_bug(mutant: Mutant):
-    small = shrunk(mutant, hunted(mutant, 0, _SEEDS), budget=100)
+    small = shrunk(mutant, _found(mutant), budget=100)
     assert replays(mutant, small, here=3, elsewhere=1) == Replays(runs=4, same=4, clean=True)
 
 
