@@ -36,9 +36,9 @@ _MUCH_RATIO = 0.25
 #: Processor seconds of :func:`_yardstick` on the core on which the known costs were measured.
 _YARDSTICK_S = 0.016
 # Known costs, in processor seconds.
-_START_S = 1.2
+_START_S = 0.8
 _RESULTS_S = 0.1
-_FIGURES_S = 2.5
+_FIGURES_S = 1.8
 _PER_RUN_S = 0.1
 _PER_MACHINE_S = 1e-3
 _PER_REPLICA_S = 0.3e-6
@@ -47,7 +47,7 @@ _LOADING_S = 2.5
 #: Computing metrics and writing facts, as a share of the time of the simulation.
 _RESULTS_RATIO = 0.06
 # Bytes: for drawing figures; of a chunk; of the facts that a second of simulation leaves.
-_FIGURES_BYTES = 180 << 20
+_FIGURES_BYTES = 140 << 20
 _PER_CHUNK_BYTES = 80
 _PER_SECOND_BYTES = 2 << 20
 

@@ -37,9 +37,10 @@ wrong = [
     for one in seen
     if one.remaining_s is not None and one.elapsed_s >= last_s / 2
 ]
+# A bar that hardly moves in the second half is wholly wrong.
 # The peak that getrusage tells is inherited from who started this process.
 peak_kib = next(int(line.split()[1]) for line in Path("/proc/self/status").read_text().splitlines() if "VmHWM" in line)
-print(json.dumps([cpu_s, peak_kib * 1024, max(wrong, default=0.0), last_s]))
+print(json.dumps([cpu_s, peak_kib * 1024, max(wrong) if len(wrong) > 2 else 1.0, last_s]))
 """
 
 
