@@ -65,11 +65,12 @@ def jobs_end_s(load: Any, scenario: Any) -> float:
 
 
 def jobs_settle_s(load: Any, scenario: Any) -> float:
-    """Simulated seconds until a job has started and one instance of each task has ended; 0 for other loads."""
+    """Simulated seconds until the mean client's job has ended one instance of each task; 0 for other loads."""
     if load.kind != "fuxi-jobs":
         return 0.0
     total = sum(choice.weight for choice in load.jobs)
-    return float(_START_S + sum(choice.weight / total * _shape(choice.job, scenario).path_s for choice in load.jobs))
+    path_s = sum(choice.weight / total * _shape(choice.job, scenario).path_s for choice in load.jobs)
+    return float(load.ramp / 2 / SECOND + _START_S + path_s)
 
 
 def _replayed(load: Any, loaded: Loaded) -> float:
