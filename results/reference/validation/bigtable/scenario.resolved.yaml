@@ -8,8 +8,8 @@ description: "Chang and others, \"Bigtable: A distributed storage system for str
   a block that is not cached. The rest follows. Not published is how many requests are under way: 64 reads for each
   tablet server, and 400 writes, since here each waits until three disks have synced it. The tables are a tenth
   as large as the paper's, and so are the caches; their files lie on as many disks. Sequential writes at 50 tablet
-  servers, and all at 250 and 500, are left out for their processor time. So are scans at 50, of which one lasts
-  longer than this warm-up."
+  servers, and all but random reads from disks at 250 and 500, are left out for their processor time. So are scans
+  at 50, of which one lasts longer than this warm-up."
 seed: 42
 runs: 1
 duration: 7s
@@ -102,6 +102,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -127,6 +128,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -192,6 +197,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -324,7 +330,7 @@ ots:
   cost:
     read: 185us
     write: 226us
-    scan: 107us
+    scan: 100us
     block: 1250us
   client:
     timeout: 30s
@@ -449,6 +455,44 @@ validation:
     calibrated: false
     known_gap: the paper puts the drop to other processes that contended for processors and network, which are
       not simulated
+  - quantity: random reads, 250 tablet servers
+    metric: ots.operations_per_s
+    published: '119750'
+    given:
+      ots.workers: 250
+      ots.tables[0].partitions: 2000
+      ots.tables[0].records: 25000000
+      pangu.dataset.bytes: 29750MiB
+      cluster.clients.machines: 250
+      load[0].processes: 250
+      load[0].clients: 16000
+      warmup: 5250ms
+      duration: 5400ms
+    tolerance:
+      relative: 0.2
+    source: OSDI 2006, figure 6
+    calibrated: false
+    known_gap: the paper puts the drop to other processes that contended for processors and network, which are
+      not simulated
+  - quantity: random reads, 500 tablet servers
+    metric: ots.operations_per_s
+    published: '120500'
+    given:
+      ots.workers: 500
+      ots.tables[0].partitions: 4000
+      ots.tables[0].records: 50000000
+      pangu.dataset.bytes: 59500MiB
+      cluster.clients.machines: 500
+      load[0].processes: 500
+      load[0].clients: 32000
+      warmup: 8100ms
+      duration: 8200ms
+    tolerance:
+      relative: 0.2
+    source: OSDI 2006, figure 6
+    calibrated: false
+    known_gap: the paper puts the drop to other processes that contended for processors and network, which are
+      not simulated
   - quantity: random reads from memory, 50 tablet servers
     metric: ots.operations_per_s
     published: '425550'
@@ -507,6 +551,7 @@ validation:
     calibrated: false
     known_gap: the paper puts the drop to other processes that contended for processors and network, which are
       not simulated
+  not_expressed: []
   quick: false
 calibrated:
 - ots.cost.read

@@ -48,6 +48,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -103,6 +104,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -128,6 +130,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 2
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -193,6 +199,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 1500MB
@@ -241,6 +248,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -272,7 +280,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -355,6 +362,8 @@ load:
   order: random
 faults:
 - at: 0s
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
@@ -409,6 +418,7 @@ validation:
       relative: 0.05
     source: section 5.5, 200 of 1,746, 5 % more
     calibrated: false
+  not_expressed: []
   quick: false
 calibrated:
 - load[0].jobs[0].job.reduce.time.high
