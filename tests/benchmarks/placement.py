@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from time import process_time
 
-from plain_context import context_of
-
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MissingDataError, Simulation
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.workloads.config import PackingLoad
 from feitian_sim.workloads.wiring import set_up
 from tests.benchmarks.line import Line
+from tests.doubles.plain_context import context_of
 
 CLUSTER = {"racks": 125, "machines_per_rack": 40, "machine": {"cores": 16, "memory": "64GiB", "disks": 0}}
 

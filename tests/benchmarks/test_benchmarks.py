@@ -1,0 +1,20 @@
+"""The benchmarks can be started as ``make bench`` starts them: without the search path that pytest sets."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+from pathlib import Path
+
+IMPORT_ALL = """
+from importlib import import_module
+from tests.benchmarks.__main__ import PARTS
+for part in PARTS:
+    import_module(f"tests.benchmarks.{part}").lines
+"""
+
+
+def test_every_part_can_be_imported():
+    repository = Path(__file__).resolve().parents[2]
+    done = subprocess.run([sys.executable, "-c", IMPORT_ALL], cwd=repository, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stderr
