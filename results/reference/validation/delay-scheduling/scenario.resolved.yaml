@@ -29,6 +29,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -83,6 +84,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -108,6 +110,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 1
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: random
   lease: 1m
@@ -173,6 +179,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -220,6 +227,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -251,7 +259,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -331,5 +338,6 @@ validation:
       absolute: '0.05'
     source: the formula with D = 1, M = 50, N = 20, R = 1
     calibrated: false
+  not_expressed: []
   quick: false
 calibrated: []

@@ -30,6 +30,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -96,6 +97,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 0B
@@ -142,6 +144,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -173,7 +176,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -276,6 +278,8 @@ load:
   order: random
 faults:
 - at: 5m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
@@ -284,6 +288,8 @@ faults:
     value: 2.0
   kind: machine-loss
 - at: 0s
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: process-launch-fail
@@ -292,6 +298,8 @@ faults:
     mode: fixed
     value: 2.0
 - at: 0s
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   target:
@@ -367,6 +375,7 @@ validation:
       bound: lower
     source: sec. 5.4
     calibrated: false
+  not_expressed: []
   quick: false
 calibrated:
 - load[0].jobs[0].tasks.map.time

@@ -34,6 +34,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -88,6 +89,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -113,6 +115,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 1
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -178,6 +184,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -224,6 +231,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -255,7 +263,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -334,5 +341,6 @@ validation:
       bound: lower
     source: table 4
     calibrated: false
+  not_expressed: []
   quick: false
 calibrated: []

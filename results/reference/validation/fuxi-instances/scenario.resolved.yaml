@@ -28,6 +28,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -94,6 +95,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -140,6 +142,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -171,7 +174,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -257,6 +259,7 @@ validation:
       relative: 0.3
     source: sec. 4.2, less than 3 seconds for 100 thousand instances
     calibrated: true
+  not_expressed: []
   quick: false
 calibrated:
 - fuxi.jobs.decision_cost

@@ -32,6 +32,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -87,6 +88,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -112,6 +114,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: random
   lease: 1m
@@ -171,6 +177,8 @@ pangu:
 load: []
 faults:
 - at: 1m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: process-kill
@@ -210,6 +218,7 @@ validation:
       relative: 0.05
     source: SOSP 2003, section 6.2.5
     calibrated: false
+  not_expressed: []
   quick: true
 calibrated:
 - pangu.repair.dispatch_cost
