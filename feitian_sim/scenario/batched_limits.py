@@ -43,8 +43,9 @@ def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
     assert scenario.pangu is not None, "only Pangu has a batched model"
     chunks, scheme, disks = chunk_count(scenario.pangu), scenario.pangu.scheme, scenario.cluster.disk_count
     groups = scheme.groups_for(chunks)
-    table_bytes = groups * (1 + scheme.width * ((2 if disks < 1 << 16 else 4) + 4.25))
-    return round(_PROCESS_BYTES + tables * (table_bytes + disks * _DISK_BYTES) + 4 * (chunks + groups))
+    # A record with ticket, state and padding, lengths and disks; and the index.
+    table_bytes = groups * (6 + 4 * scheme.data_count + scheme.width * ((2 if disks < 1 << 16 else 4) + 4.25))
+    return round(_PROCESS_BYTES + tables * (table_bytes + disks * _DISK_BYTES))
 
 
 def machine_bytes() -> int:

@@ -54,12 +54,14 @@ DISPATCH_NS, SOURCE_RULE, CORE_LINK, MERGES, NETWORK_LIMITS = range(7, 12)
 COPY_COUNTS = 12
 # Values of ``SOURCE_RULE``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
+# In place of a ticket, for groups that keep theirs: they come back, or their delay may be over.
+BACK, RIPE = -1, -2
 # Why ``loops.advance`` has stopped. It stops with the number of a lane when that needs another batch.
 REACHED, NO_ROOM = -1, -2
 
 
 class Table(NamedTuple):
-    """The group table and its index."""
+    """The group table and its index. The first four are columns of one array of records, a cache line or two each."""
 
     #: The disk of each piece, [groups, width]; the number of disks for a piece that is gone.
     disks: Column
@@ -67,10 +69,14 @@ class Table(NamedTuple):
     lengths: Column
     #: The state of each group.
     states: npt.NDArray[np.uint8]
+    #: For each waiting group a place in ``Copies.ticket_ns``, which says since when it waits.
+    tickets: Numbers
     #: For each piece of a local reconstruction code the mask of its local group; otherwise 0.
     local: Ints
     #: Parities that make up for a loss anywhere in a group, and the number of the first; one element each.
     spare: Ints
+    #: Three zeros for three replicas, else empty. The compiler knows the length of a tuple, and unrolls the loops.
+    replicas: tuple[int, ...]
     # By disk, with one more row for no disk.
     server_of: Numbers
     disk_states: npt.NDArray[np.uint8]
@@ -112,8 +118,7 @@ class Copies(NamedTuple):
     returned: Numbers
     #: Ended copies, similar ones together if ``MERGES`` is set; no rows where they are not wanted.
     log: Ints
-    #: For each waiting group a place in ``ticket_ns``, which says since when it waits.
-    tickets: Numbers
+    #: The time that each ticket stands for.
     ticket_ns: Ints
     # By server; ``most`` and ``taken`` by lane too. The slots of repairs as a target are ``clones_in``.
     rack: Numbers

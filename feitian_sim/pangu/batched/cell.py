@@ -15,7 +15,6 @@ from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.facts import DiskReplaced
 from feitian_sim.kernel import Owner, Timer
 from feitian_sim.pangu.batched import arrays as a
-from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.damage import ContentsOfDisk, LatentDamage
 from feitian_sim.pangu.batched.facts import DataLost, Placed, Unavailable
@@ -185,11 +184,10 @@ class BatchedCell:
         turned = [server for server, serves in zip(servers, serving, strict=True) if serves != self.view.alive[server]]
         if not turned:
             return
+        silent = [server for server in turned if self.view.alive[server]]
         for server in turned:
             self._fall_silent(server) if self.view.alive[server] else self._return(server)
-        if self.table.count(a.UNAVAILABLE_GROUPS) or self.table.may_be_unavailable():
-            for server in turned:
-                loops.review(self.table.arrays, self.table.on_server(server))
+        self.table.review(silent, [server for server in turned if self.view.alive[server]])
 
     def _are_serving(self, servers: list[int]) -> list[bool]:
         network, machines = self._datacenter.network, self._datacenter.machines
@@ -257,7 +255,7 @@ class BatchedCell:
 
     def _lose_disk(self, disk: int) -> None:
         groups, server = self.table.on_disk(disk), self.disks[disk].machine.index
-        loops.destroy(self.table.arrays, disk, groups)
+        self.table.destroy(disk, groups)
         self._empty[disk] = True
         self._note_room(disk)
         if len(self._latent):
@@ -270,7 +268,7 @@ class BatchedCell:
     def _damage(self, disk: int, group: int) -> None:
         table = self.table.arrays
         if disk in table.disks[group]:
-            loops.destroy(table, disk, np.array([group], dtype=np.int32))
+            self.table.destroy(disk, np.array([group], dtype=np.int32))
             if table.disk_states[disk] != a.DEAD:
                 self._latent.add(disk, group, self.disks[disk].machine.name)
 

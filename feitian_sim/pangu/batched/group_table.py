@@ -1,11 +1,14 @@
 """The group table: the disk of every piece, an index of the groups on every disk, and counts of what is missing.
 
-A group of three replicas takes 28 bytes: 6 for its disks, 4 for its length, 1 for its state, 13 in the index, and 4 for
-the time since which it waits. The index keeps the entries of pieces that have left a disk until that disk is next read.
+A group of three replicas takes 29 bytes: 13 in the index, and a record of 16 with its disks, its length, its state and
+the time since which it waits. One record is one read from memory, and such reads are most of a large run's time. The
+index keeps the entries of pieces that have left a disk until that disk is next read.
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from copy import copy
 from dataclasses import dataclass
 
 import numpy as np
@@ -14,6 +17,9 @@ from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, Table
 from feitian_sim.pangu.redundancy import LocalReconstruction, Redundancy
+
+#: Groups that have lost a piece are sorted out when so many more are listed than degraded.
+_SPARE_HITS = 1 << 16
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,14 +36,18 @@ class Recount:
 class GroupTable:
     """The groups of one cell. ``first_disk``, int32[servers + 1]: the number of each server's first disk."""
 
-    def __init__(self, scheme: Redundancy, first_disk: Numbers, table: Table) -> None:
+    def __init__(self, scheme: Redundancy, first_disk: Numbers, table: Table, records: Column) -> None:
         self.scheme = scheme
         self.first_disk = first_disk
         self.arrays = table
+        self._records = records
         self._fewest_fatal = scheme.fewest_fatal
         self._has_disks = np.diff(first_disk) > 0
         # Servers whose disks are not readable and may hold pieces.
         self._down: dict[int, None] = {}
+        # Groups that have lost a piece for good; some are repeated, and some are whole again.
+        self._hit: list[Numbers] = []
+        self._hit_count = 0
 
     @classmethod
     def empty(cls, scheme: Redundancy, first_disk: Numbers, lengths: Column) -> GroupTable:
@@ -48,12 +58,19 @@ class GroupTable:
         is_local = isinstance(scheme, LocalReconstruction)
         local = scheme.local_groups if isinstance(scheme, LocalReconstruction) else ()
         first_global = scheme.data_count + (len(local) if is_local else 0)
+        fields = [
+            ("lengths", lengths.dtype, lengths.shape[1:]),
+            ("tickets", np.int32),
+            ("disks", np.uint16 if disks < 1 << 16 else np.int32, (scheme.width,)),
+            ("states", np.uint8),
+        ]
+        records = np.zeros(groups, dtype=np.dtype(fields, align=True))
+        records["lengths"] = lengths
         table = Table(
-            disks=np.empty((groups, scheme.width), dtype=np.uint16 if disks < 1 << 16 else np.int32),
-            lengths=lengths,
-            states=np.zeros(groups, dtype=np.uint8),
+            **_columns(records),
             local=np.array([sum(one for one in local if one >> piece & 1) for piece in range(scheme.width)], np.int64),
             spare=np.array([scheme.width - first_global, first_global], dtype=np.int64),
+            replicas=(0, 0, 0) if (scheme.data_count, scheme.width, is_local) == (1, 3, False) else (),
             server_of=np.r_[np.repeat(np.arange(len(first_disk) - 1), np.diff(first_disk)), -1].astype(np.int32),
             disk_states=np.r_[np.full(disks, a.READABLE), a.GONE].astype(np.uint8),
             held=np.zeros(disks + 1, dtype=np.int64),
@@ -70,14 +87,17 @@ class GroupTable:
         )
         table.counts[a.FREE_PAGES] = pages
         table.by_gone[0] = table.by_place[a.IDLE] = groups
-        return cls(scheme, first_disk, table)
+        return cls(scheme, first_disk, table, records)
 
     def copy(self) -> GroupTable:
-        """An independent copy. It shares the lengths, which never change."""
-        lengths = self.arrays.lengths
-        return GroupTable(
-            self.scheme, self.first_disk, Table._make(one if one is lengths else one.copy() for one in self.arrays)
-        )
+        """An independent copy."""
+        # As bytes: numpy copies records field by field.
+        records = self._records.view(np.uint8).copy().view(self._records.dtype)
+        columns = _columns(records)
+        others = {name: copy(one) for name, one in self.arrays._asdict().items() if name not in columns}
+        twin = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records)
+        twin._hit, twin._hit_count = list(self._hit), self._hit_count
+        return twin
 
     def __len__(self) -> int:
         return len(self.arrays.disks)
@@ -133,10 +153,38 @@ class GroupTable:
         self._down = {server: None for server in self._down if self.held_by(server)}
         return list(self._down)
 
-    def may_be_unavailable(self) -> bool:
-        """Whether so many servers are down, and so many pieces gone, that a group could be unavailable."""
-        most_gone = max((gone for gone, groups in enumerate(self.arrays.by_gone.tolist()) if groups), default=0)
-        return len(self._holding_down()) + most_gone >= self._fewest_fatal
+    def destroy(self, disk: int, groups: Numbers) -> None:
+        """The pieces of these groups on a disk are gone for good."""
+        if self._hit_count > _SPARE_HITS + 2 * (len(self) - self.arrays.by_gone[0]):
+            self._degraded()
+        loops.destroy(self.arrays, disk, groups)
+        self._hit.append(groups.copy())
+        self._hit_count += len(groups)
+
+    def _degraded(self) -> Numbers:
+        """The groups of which a piece is gone."""
+        groups = np.concatenate([np.zeros(0, dtype=np.int32), *self._hit])
+        groups = groups[: loops.keep_degraded(self.arrays, groups)]
+        if len(groups) > len(self) - self.arrays.by_gone[0]:
+            groups = np.unique(groups)
+        self._hit, self._hit_count = [groups], len(groups)
+        return groups
+
+    def review(self, silent: Sequence[int], returned: Sequence[int]) -> None:
+        """Servers have fallen silent or have returned: note which groups are unavailable now."""
+        if self.count(a.UNAVAILABLE_GROUPS):
+            servers = [*silent, *returned]
+        elif not silent:
+            return
+        elif (down := len(self._holding_down())) >= self._fewest_fatal:
+            servers = list(silent)
+        else:
+            # So few servers take only groups with them that have lost a piece before.
+            if self.arrays.by_gone[self._fewest_fatal - down :].any():
+                loops.review(self.arrays, self._degraded())
+            return
+        for server in servers:
+            loops.review(self.arrays, self.on_server(server))
 
     def by_missing(self) -> Ints:
         """Groups by the number of their pieces that cannot be read now; lost and unavailable ones in the last place."""
@@ -150,3 +198,7 @@ class GroupTable:
     def recount(self) -> Recount:
         """Count anew in one pass over all groups, without the index and the counts that are kept."""
         return Recount(*map(int, loops.recount(self.arrays)))
+
+
+def _columns(records: Column) -> dict[str, Column]:
+    return {name: records[name] for name in records.dtype.names or ()}

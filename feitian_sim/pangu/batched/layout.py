@@ -88,6 +88,8 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     prepare(sim, view, policy, scheme)
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)
     table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths)
+    # The table has its own, and the index is about to take gigabytes.
+    del lengths
     try:
         _place(table, datacenter, view.copy(), policy, sim.stream("pangu.placement", "dataset"))
     except SimulatedError as error:

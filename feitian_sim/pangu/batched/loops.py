@@ -26,7 +26,8 @@ _LOG_PARTS = 100
 #: Rows of the log that are looked at for one that fits.
 _LOG_LOOK = 12
 #: Groups ahead of the present one whose rows are prefetched; about the misses that a core can have under way.
-_AHEAD = 16
+_AHEAD = 32
+_LINE_BYTES = 64
 _STARTED, _BUSY, _RETURNED = range(3)
 _OPTIONS: dict[str, Any] = {"_nrt": False, "error_model": "numpy", "no_cfunc_wrapper": True}
 
@@ -79,6 +80,21 @@ def _ahead(groups: Numbers, row: int) -> int:
 
 
 @_inlined
+def _width(t: Table) -> int:
+    return len(t.replicas) or int(t.disks.shape[1])
+
+
+@_inlined
+def _data_count(t: Table) -> int:
+    return 1 if len(t.replicas) else int(t.lengths.shape[1])
+
+
+@_inlined
+def _has_local_groups(t: Table) -> bool:
+    return not len(t.replicas) and bool(t.local[0])
+
+
+@_inlined
 def _bits(mask: int) -> int:
     """The number of bits that are set, without a branch (Warren, Hacker's Delight, ch. 5)."""
     mask -= mask >> 1 & 0x5555555555555555
@@ -93,10 +109,10 @@ def _bits(mask: int) -> int:
 def _margin(t: Table, missing: int) -> int:
     """Further losses that a group certainly survives; negative if it has lost data."""
     spare: int = t.spare[0] - _bits(missing)
-    if not t.local[0]:
+    if not _has_local_groups(t):
         return spare
     is_exposed = False
-    for parity in range(t.lengths.shape[1], t.spare[1]):
+    for parity in range(_data_count(t), t.spare[1]):
         hit = missing & t.local[parity]
         spare += 1 if hit else 0
         is_exposed |= hit != 0 and hit != t.local[parity]
@@ -107,24 +123,24 @@ def _margin(t: Table, missing: int) -> int:
 @_inlined
 def _is_local(t: Table, piece: int, missing: int) -> bool:
     """Whether the rest of the piece's local group is there."""
-    return bool(t.local[piece] & (missing | 1 << piece) == 1 << piece)
+    return not len(t.replicas) and bool(t.local[piece] & (missing | 1 << piece) == 1 << piece)
 
 
 @_inlined
 def _missing(t: Table, group: int, state: int) -> int:
     """The mask of the pieces whose disks are in this state or a worse one."""
     mask = 0
-    for piece in range(t.disks.shape[1]):
+    for piece in range(_width(t)):
         mask |= int(t.disk_states[t.disks[group, piece]] >= state) << piece
     return mask
 
 
 @_inlined
 def _size(t: Table, group: int, piece: int) -> int:
-    if piece < t.lengths.shape[1]:
+    if piece < _data_count(t):
         return int(t.lengths[group, piece])
     longest = 0
-    for chunk in range(t.lengths.shape[1]):
+    for chunk in range(_data_count(t)):
         longest = max(longest, int(t.lengths[group, chunk]))
     return longest
 
@@ -136,7 +152,7 @@ def _tally(t: Table, group: int, gone: int, by: int) -> None:
         t.by_gone[_bits(gone)] += by
         return
     t.counts[a.LOST_GROUPS] += by
-    for chunk in range(t.lengths.shape[1]):
+    for chunk in range(_data_count(t)):
         if gone >> chunk & 1 and t.lengths[group, chunk] and not _is_local(t, chunk, gone):
             t.counts[a.LOST_CHUNKS] += by
             t.counts[a.LOST_BYTES] += by * int(t.lengths[group, chunk])
@@ -199,9 +215,14 @@ def read_index(t: Table, disk: int, found: Numbers) -> None:
     """Fill ``found`` with the entries of a disk."""
     page = t.first_page[disk]
     for first in range(0, len(found), a.PAGE):
-        for offset in range(min(a.PAGE, len(found) - first)):
-            found[first + offset] = t.pages[page, offset]
-        page = t.next_page[page]
+        following = t.next_page[page]
+        _prefetch(t.next_page, following)
+        for offset in range(0, a.PAGE, _LINE_BYTES // 4):
+            _prefetch(t.pages[following], offset)
+        source, target = t.pages[page], found[first : first + a.PAGE]
+        for offset in range(len(target)):
+            target[offset] = source[offset]
+        page = following
 
 
 @_compiled
@@ -245,9 +266,8 @@ def destroy(t: Table, disk: int, groups: Numbers) -> None:
     nowhere = len(t.held) - 1
     for row, group in enumerate(groups):
         _prefetch(t.disks, _ahead(groups, row))
-        _prefetch(t.lengths, _ahead(groups, row))
         gone = _missing(t, group, a.GONE)
-        for piece in range(t.disks.shape[1]):
+        for piece in range(_width(t)):
             if t.disks[group, piece] == disk:
                 size_bytes = _size(t, group, piece)
                 t.disks[group, piece] = nowhere
@@ -268,6 +288,18 @@ def review(t: Table, groups: Numbers) -> None:
         if (is_out or t.counts[a.UNAVAILABLE_GROUPS]) and is_out != bool(t.states[group] & a.UNAVAILABLE):
             t.states[group] ^= a.UNAVAILABLE
             t.counts[a.UNAVAILABLE_GROUPS] += 1 if is_out else -1
+
+
+@_compiled
+def keep_degraded(t: Table, groups: Numbers) -> int:
+    """Move those groups of which a piece is gone to the front of ``groups``; returns how many."""
+    count = 0
+    for row, group in enumerate(groups):
+        _prefetch(t.disks, _ahead(groups, row))
+        if _missing(t, group, a.GONE):
+            groups[count] = group
+            count += 1
+    return count
 
 
 @_compiled
@@ -294,7 +326,7 @@ def recount(t: Table) -> tuple[int, int, int, int, int]:
     whole = degraded = lost = pieces = size_bytes = 0
     for group in range(len(t.disks)):
         gone = 0
-        for piece in range(t.disks.shape[1]):
+        for piece in range(_width(t)):
             if t.disks[group, piece] == nowhere:
                 gone |= 1 << piece
                 pieces += 1
@@ -315,18 +347,18 @@ def recount(t: Table) -> tuple[int, int, int, int, int]:
 def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int]) -> None:
     """Give each group its place in ``places``; IDLE where it needs no new entry.
 
-    ``ticket``: for those that do not wait yet; -1 for groups that come back, which keep theirs. ``rules``: whether the
-    fewest pieces left go first, ``lazy_below`` of the configuration or 0, and the time after which a wait must have
-    begun to be still delayed.
+    ``ticket``: for those that do not wait yet; or BACK, or RIPE, which concerns delayed groups only. ``rules``:
+    whether the fewest pieces left go first, ``lazy_below`` of the configuration or 0, and the time after which a wait
+    must have begun to be still delayed.
     """
     by_priority, lazy_below, due_ns = rules
     for row in range(len(groups)):
-        group, soon = groups[row], _ahead(groups, row)
-        _prefetch(t.states, soon)
-        _prefetch(t.disks, soon)
-        _prefetch(c.tickets, soon)
+        _prefetch(t.disks, _ahead(groups, row))
+        group = groups[row]
         was = t.states[group] & a.PLACE_BITS
         places[row] = a.IDLE
+        if ticket == a.RIPE and (was != a.DELAYED or c.ticket_ns[t.tickets[group]] > due_ns):
+            continue
         if was >= a.PLANNED or (ticket < 0 and was == a.IDLE):
             continue
         lacking = _missing(t, group, a.DEAD)
@@ -338,8 +370,8 @@ def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, ru
             continue
         place = min(max(left, 0) + 1, a.QUEUES) if by_priority else 1
         if was == a.IDLE:
-            c.tickets[group] = ticket
-        if left > 0 and c.ticket_ns[c.tickets[group]] > due_ns:
+            t.tickets[group] = ticket
+        if left > 0 and c.ticket_ns[t.tickets[group]] > due_ns:
             place = a.DELAYED
         elif lazy_below:
             t.states[group] |= a.BEGUN
@@ -369,9 +401,8 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
     """
     for row in range(len(groups)):
         _prefetch(t.disks, _ahead(groups, row))
-        _prefetch(t.lengths, _ahead(groups, row))
         group, count, moving, lacking = groups[row], 0, -1, 0
-        for piece in range(t.disks.shape[1]):
+        for piece in range(_width(t)):
             disk = t.disks[group, piece]
             if t.disk_states[disk] >= a.DEAD:
                 lacking |= 1 << piece
@@ -380,7 +411,7 @@ def describe(t: Table, groups: Numbers, leaving: Ints, holders: Ints, found: Int
             else:
                 holders[row, count] = t.server_of[disk]
                 count += 1
-        found[row, 0], found[row, 1] = count, _size(t, group, t.disks.shape[1])
+        found[row, 0], found[row, 1] = count, _size(t, group, _width(t))
         found[row, 2], found[row, 3] = moving, _margin(t, lacking)
 
 
@@ -401,8 +432,8 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
         return int(t.local[piece] & ~(1 << piece))
     if _margin(t, unreadable) < 0:
         return 0
-    k, sources = t.lengths.shape[1], 0
-    for one in range(t.disks.shape[1]):
+    k, sources = _data_count(t), 0
+    for one in range(_width(t)):
         is_useless = k <= one < t.spare[1] and not t.local[one] & unreadable
         if not unreadable >> one & 1 and not is_useless and _bits(sources) < k:
             sources |= 1 << one
@@ -416,7 +447,7 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
     first_turn = int(group) % servers
     for _ in range(wanted):
         best, lowest = 0, 1 << 62
-        for piece in range(t.disks.shape[1]):
+        for piece in range(_width(t)):
             if (free & ~sources) >> piece & 1:
                 server = t.server_of[t.disks[group, piece]]
                 if rule == a.ANY_SOURCE:
@@ -436,7 +467,7 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
 def _next_piece(t: Table, group: int, lacking: int, unreadable: int) -> int:
     """The piece to rebuild: one that its local group gives, one that is gone for good, the first."""
     best, lowest = -1, 4
-    for piece in range(t.disks.shape[1]):
+    for piece in range(_width(t)):
         if lacking >> piece & 1:
             score = 0 if _is_local(t, piece, unreadable) else 2
             score += 0 if t.disk_states[t.disks[group, piece]] == a.GONE else 1
@@ -506,11 +537,11 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     """Take the links of a copy that starts; returns how long its bytes take."""
     group, disk, size_bytes = c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.SIZE]
     target, read_bytes, crossing = t.server_of[disk], 0, 0
-    for piece in range(t.disks.shape[1]):
+    for piece in range(_width(t)):
         read_bytes += _size(t, group, piece) if c.running[row, a.SOURCES] >> piece & 1 else 0
     takes_ns = alone_ns = max(1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS]))
     c.running[row, a.LINKS] = 0
-    for piece in range(t.disks.shape[1]):
+    for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:
             source, piece_bytes = c.read_from[row, piece], _size(t, group, piece)
             server = t.server_of[source]
@@ -543,7 +574,7 @@ def _use_slots(t: Table, c: Copies, row: int, by: int) -> None:
         c.clones_in[t.server_of[disk]] += by
     else:
         c.taken[lane, t.server_of[disk]] += by
-    for piece in range(t.disks.shape[1]):
+    for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:
             c.taken[lane, t.server_of[c.read_from[row, piece]]] += by
     for place in range(c.running[row, a.LINKS] if by < 0 else 0):
@@ -561,16 +592,16 @@ def _give_back(t: Table, c: Copies, group: int) -> None:
 def _sources(t: Table, c: Copies, lane: int, group: int, target: int, piece: int) -> int:
     """The mask of the pieces that a copy reads; 0 while they are busy, -1 if they cannot be read."""
     unreadable = free = 0
-    for one in range(t.disks.shape[1]):
+    for one in range(_width(t)):
         disk = t.disks[group, one]
         if t.disk_states[disk] != a.READABLE or not _works(c, disk):
             unreadable |= 1 << one
         elif not _is_busy(c, lane, t.server_of[disk]):
             free |= 1 << one
-    k = t.lengths.shape[1]
+    k = _data_count(t)
     if lane == a.BALANCE or (lane == a.DRAIN and k > 1):
         return -1 if unreadable >> piece & 1 else free & 1 << piece
-    if t.local[0]:
+    if _has_local_groups(t):
         fixed = _fixed_sources(t, piece, unreadable)
         return -1 if not fixed else 0 if fixed & ~free else fixed
     if _margin(t, unreadable) < 0:
@@ -591,13 +622,57 @@ def _free_target(c: Copies, lane: int, place: int) -> int:
 
 
 @_inlined
+def _prefetch_starts(t: Table, c: Copies, lane: int, place: int) -> None:
+    """Prefetch for later copies of a batch, in three steps: each step reads what the step before has asked for."""
+    if place + 12 >= c.lanes[lane, a.END]:
+        return
+    _prefetch(t.disks, c.planned[lane, place + 12, a.GROUP])
+    for piece in range(min(_width(t), 4)):
+        disk = t.disks[c.planned[lane, place + 4, a.GROUP], piece]
+        _prefetch(t.server_of, disk)
+        _prefetch(c.disk_links, disk)
+        disk = t.disks[c.planned[lane, place + 2, a.GROUP], piece]
+        if t.disk_states[disk] == a.READABLE:
+            _prefetch_link(c, max(c.disk_links[disk, 0], c.disk_links[disk, 2]))
+    target = c.planned[lane, place + 2, a.TARGET]
+    for disk in range(c.first_disk[target], c.first_disk[target + 1] + 4, 5):
+        _prefetch(c.room_bytes, disk)
+        _prefetch(c.reserved_bytes, disk)
+        _prefetch(t.used_bytes, disk)
+        _prefetch(c.disk_links, disk)
+
+
+@_inlined
+def _prefetch_link(c: Copies, link: int) -> None:
+    _prefetch(c.capacity, link)
+    _prefetch(c.on_link, link)
+    _prefetch(c.taken_until_ns, link)
+
+
+@_inlined
+def _prefetch_ends(t: Table, c: Copies) -> None:
+    """Prefetch for the copy that ends next, and for the two of which one is likely to follow it."""
+    for position in range(min(c.counts[a.HEAP], 3)):
+        row = c.heap_rows[position]
+        disk = c.running[row, a.TARGET]
+        _prefetch(t.disks, c.running[row, a.GROUP])
+        _prefetch(t.last_page, disk)
+        _prefetch(t.entries, disk)
+        _prefetch(c.links, row)
+        _prefetch(c.read_from, row)
+        if not position:
+            _prefetch(t.pages[t.last_page[disk]], t.entries[disk] & a.PAGE - 1)
+            _prefetch(t.held, disk)
+            _prefetch(t.used_bytes, disk)
+            _prefetch(c.reserved_bytes, disk)
+            for place in range(min(c.running[row, a.LINKS], 4)):
+                _prefetch(c.on_link, c.links[row, place])
+
+
+@_inlined
 def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     """Start the planned copy at a place of the lane's batch, if its servers have slots."""
     group, piece, lacking = c.planned[lane, place, a.GROUP], c.planned[lane, place, a.PIECE], 0
-    soon = c.planned[lane, min(place + _AHEAD, c.lanes[lane, a.END] - 1), a.GROUP]
-    _prefetch(t.disks, soon)
-    _prefetch(t.lengths, soon)
-    _prefetch(t.states, soon)
     target = _free_target(c, lane, place)
     if target < 0:
         return _BUSY
@@ -618,14 +693,12 @@ def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     row = c.heap_rows[position]
     c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.PIECE] = group, disk, piece
     c.running[row, a.LANE], c.running[row, a.SOURCES], c.running[row, a.SIZE] = lane, sources, size_bytes
-    c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, t.disks.shape[1] - _bits(lacking)
-    for one in range(t.disks.shape[1]):
+    c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, _width(t) - _bits(lacking)
+    for one in range(_width(t)):
         c.read_from[row, one] = t.disks[group, one]
     _use_slots(t, c, row, 1)
     _set_place(t, group, a.RUNNING)
-    # For the end of the copy.
-    _prefetch(c.tickets, group)
-    _prefetch(t.pages[t.last_page[disk]], t.entries[disk] & a.PAGE - 1)
+    _prefetch_starts(t, c, lane, place)
     c.counts[a.HEAP] += 1
     _rise(c, position, row, now_ns + c.counts[a.DISPATCH_NS] + _transfer(t, c, row))
     return _STARTED
@@ -694,7 +767,7 @@ def _finish(t: Table, c: Copies, row: int) -> None:
     else:
         _take(t, old, size_bytes)
     _put(t, group, piece, c.running[row, a.TARGET], size_bytes)
-    queued_ns = c.ticket_ns[c.tickets[group]]
+    queued_ns = c.ticket_ns[t.tickets[group]]
     c.lanes[lane, a.PIECES] += 1
     c.lanes[lane, a.BYTES] += size_bytes
     c.lanes[lane, a.READ_BYTES] += c.running[row, a.READ]
@@ -712,7 +785,7 @@ def _finish(t: Table, c: Copies, row: int) -> None:
     if c.ticket_ns[c.counts[a.TICKETS] - 1] != now_ns:
         c.ticket_ns[c.counts[a.TICKETS]] = now_ns
         c.counts[a.TICKETS] += 1
-    c.tickets[group] = c.counts[a.TICKETS] - 1
+    t.tickets[group] = c.counts[a.TICKETS] - 1
     _give_back(t, c, group)
 
 
@@ -748,7 +821,9 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
             is_log_full = 0 < len(c.log) <= c.counts[a.LOGGED]
             if is_log_full or not t.counts[a.FREE_PAGES] or c.counts[a.TICKETS] == len(c.ticket_ns):
                 return a.NO_ROOM
-            _finish(t, c, _pop(c))
+            row = _pop(c)
+            _prefetch_ends(t, c)
+            _finish(t, c, row)
 
 
 @_compiled

@@ -62,7 +62,7 @@ class _Lane:
         numbers = groups.astype(np.int32)
         loops.shift(self._table.arrays, numbers, a.IDLE, a.PLANNED)
         ticket = self._scheduler.ticket()
-        self._scheduler.copies.tickets[numbers] = ticket
+        self._table.arrays.tickets[numbers] = ticket
         self._scheduler.plan(self._lane, numbers, targets, pieces)
 
 

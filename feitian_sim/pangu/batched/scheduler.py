@@ -103,7 +103,7 @@ class Scheduler:
                 np.subtract.at(self._targets.received, planned[:, a.TARGET], 1)
             copies.lanes[lane, a.NEXT] = copies.lanes[lane, a.END] = 0
             loops.shift(self._table.arrays, groups, a.PLANNED, a.PARKED)
-            self._queue(groups, -1, at_front=True)
+            self._queue(groups, a.BACK, at_front=True)
 
     def add(self, groups: Numbers) -> None:
         """Queue groups that may lack pieces, unless they are being copied. Only after :meth:`interrupt`."""
@@ -156,8 +156,7 @@ class Scheduler:
     def _ripen(self, groups: Numbers) -> None:
         """The delay of some groups is over, unless they have begun to wait anew."""
         self.interrupt()
-        due = groups[self.copies.ticket_ns[self.copies.tickets[groups]] + self._config.delay <= self._sim.now]
-        self._queue(due[: loops.shift(self._table.arrays, due, a.DELAYED, a.PARKED)], -1)
+        self._queue(groups, a.RIPE)
         self.resume()
 
     def _take_returned(self, *, at_front: bool = False) -> None:
@@ -165,7 +164,7 @@ class Scheduler:
         if count:
             groups = self.copies.returned[:count]
             self.copies.counts[a.RETURNED] = 0
-            self._queue(groups[groups >= 0], -1, at_front=at_front)
+            self._queue(groups[groups >= 0], a.BACK, at_front=at_front)
             self._park(~groups[groups < 0])
 
     def _park(self, groups: Numbers) -> None:
@@ -175,7 +174,7 @@ class Scheduler:
     def _unpark(self) -> None:
         parked, self._parked = self._parked, []
         for groups in reversed(parked):
-            self._queue(groups, -1, at_front=True)
+            self._queue(groups, a.BACK, at_front=True)
 
     def _try_again(self) -> None:
         """Not every gain is announced: a disk that hung works again. The pause doubles, so that a year costs little."""
@@ -231,7 +230,7 @@ class Scheduler:
                 loops.shift(self._table.arrays, groups[has_none], a.PLANNED, a.PARKED)
                 # Those whose server has returned need nothing.
                 is_whole = counts == self._table.scheme.width
-                self._queue(groups[is_whole], -1)
+                self._queue(groups[is_whole], a.BACK)
                 self._park(groups[has_none & ~is_whole])
                 groups, targets = groups[~has_none], targets[~has_none]
             self.plan(a.REPAIR, groups, targets, -1)
@@ -307,7 +306,9 @@ class Scheduler:
         for first in range(0, len(groups), 64 * BATCH):
             some = groups[first : first + 64 * BATCH]
             is_short = self.described(some, np.full(len(some), -2))[1][:, 0] < self._table.scheme.width
-            since_ns, counts = np.unique(self.copies.ticket_ns[self.copies.tickets[some[is_short]]], return_counts=True)
+            since_ns, counts = np.unique(
+                self.copies.ticket_ns[self._table.arrays.tickets[some[is_short]]], return_counts=True
+            )
             yield from zip(since_ns.tolist(), counts.tolist(), strict=True)
 
 
@@ -345,7 +346,6 @@ def _copies(
         heap_rows=np.arange(slots, dtype=np.int32),
         returned=np.empty(slots + len(a.LANES) * rows, dtype=np.int32),
         log=np.empty((log_rows, a.LOG_COLUMNS), dtype=np.int64),
-        tickets=np.zeros(len(table), dtype=np.int32),
         ticket_ns=np.zeros(1024, dtype=np.int64),
         rack=view.rack,
         most=most,
