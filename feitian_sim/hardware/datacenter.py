@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
+from itertools import groupby
 from typing import TypeVar
 
 from feitian_sim.hardware.accounts import keep_account
@@ -106,10 +107,11 @@ class DataCenter:
         self.measured = measured
         everywhere = (*self.machines, *self.client_machines)
         self.network = Network(sim, config, everywhere, self.changed, measured=measured)
-        for machine in self.machines:
-            machine.disks = tuple(
-                Disk(sim, self.network, machine, index, disk) for index, disk in enumerate(machine.config.disk_configs)
-            )
+        for _, alike in groupby(self.machines, lambda machine: id(machine.config)):
+            machines = list(alike)
+            disks = list(enumerate(machines[0].config.disk_configs))
+            for machine in machines:
+                machine.disks = tuple([Disk(sim, self.network, machine, index, disk) for index, disk in disks])
         if measured:
             for machine in everywhere:
                 keep_account(machine, self.network)

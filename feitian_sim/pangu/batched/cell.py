@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.facts import DiskReplaced
-from feitian_sim.kernel import Owner, Timer
+from feitian_sim.kernel import LATE, Owner, Timer
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched.arrays import Ints, Numbers
 from feitian_sim.pangu.batched.damage import ContentsOfDisk, LatentDamage
@@ -158,7 +158,7 @@ class BatchedCell:
     def _settle_soon(self) -> None:
         if not self._is_settling:
             self._is_settling = True
-            self._sim.call_later(0, self._settle)
+            self._sim.call_with_priority(LATE, 0, self._settle)
 
     # Settling them
 
