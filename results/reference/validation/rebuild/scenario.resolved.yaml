@@ -228,8 +228,10 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: 'The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends
+      last: counted on the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also
+      the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.5,
+      1.7 and 1.9 times as long.'
   - quantity: node rebuild hours scatterS (S=50, b_MBps=125.0, chunks=10000)
     estimate:
       figure: repair-time
@@ -242,8 +244,10 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: 'The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends
+      last: counted on the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also
+      the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.5,
+      1.7 and 1.9 times as long.'
   - quantity: node rebuild hours scatterS (S=100, b_MBps=125.0, chunks=10000)
     estimate:
       figure: repair-time
@@ -256,8 +260,10 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: 'The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends
+      last: counted on the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also
+      the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.5,
+      1.7 and 1.9 times as long.'
   - quantity: node rebuild hours scatterS (S=200, b_MBps=125.0, chunks=10000)
     estimate:
       figure: repair-time
@@ -270,8 +276,10 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: 'The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends
+      last: counted on the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also
+      the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.5,
+      1.7 and 1.9 times as long.'
   - quantity: node rebuild hours scatterS (S=999, b_MBps=50.0, chunks=10000)
     estimate:
       figure: repair-time
@@ -284,8 +292,9 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: The formula is a lower bound. Each sender has only ten copies, and the one with most ends last.
+      Also the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run 
+      takes 1.2 to 1.9 times as long.
   - quantity: node rebuild hours scatterS (S=999, b_MBps=125.0, chunks=10000)
     estimate:
       figure: repair-time
@@ -298,8 +307,9 @@ validation:
       relative: 0.1
     source: chunks*64MiB/(S*b)
     calibrated: false
-    known_gap: The formula keeps all S senders busy to the end. Here a copy needs a free sender among its two 
-      and a free target at one time, so that slots stand idle; the formula is a lower bound.
+    known_gap: The formula is a lower bound. Each sender has only ten copies, and the one with most ends last.
+      Also the planner looks at 64 waiting copies only, and leaves senders idle. Without that limit the run 
+      takes 1.2 to 1.9 times as long.
   - quantity: bytes rereplicated per node failure TiB (chunks=10000)
     estimate:
       figure: repaired-bytes
