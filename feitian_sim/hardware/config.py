@@ -113,7 +113,7 @@ class MachineConfig(StrictModel):
     @property
     def disk_count(self) -> int:
         """Number of disks, of all kinds."""
-        return sum(group.count for group in self.disk_groups)
+        return self.disks if isinstance(self.disks, int) else sum(group.count for group in self.disks)
 
     @property
     def capacity_bytes(self) -> int:

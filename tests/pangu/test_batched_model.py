@@ -12,7 +12,7 @@ import pytest
 from feitian_sim.experiments.estimate import estimate
 from feitian_sim.kernel import DAY, HOUR, ScenarioError
 from feitian_sim.kernel.metric import STATISTICS, Durations
-from feitian_sim.pangu.batched import arrays
+from feitian_sim.pangu.batched import arrays, loops
 from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement import pangu as pangu_placement
 from feitian_sim.pangu.placement.cluster_view import ClusterView
@@ -150,6 +150,28 @@ def test_chunks_on_machines_that_come_back_are_unavailable_and_not_lost():
     outcome, inside = runs.simulate(0), int((runs.layout.servers() < 9).all(axis=1).sum())
     assert (outcome.unavailable_s, outcome.unavailable_group_s) == (300, 300 * inside)
     assert (outcome.lost_chunks, outcome.repaired_pieces) == (0, 0)
+
+
+def test_two_silent_servers_make_a_chunk_unavailable_that_has_lost_its_third_copy():
+    pangu = {"placement": "random", "repair": {"delay": "1h"}}
+    layout = BatchedRuns(loaded(pangu)).layout
+    hit = layout.servers()[(layout.disks == 0).any(axis=1)]
+    others = [server for server in hit[0].tolist() if server]
+    names = [layout.view.names[server] for server in others]
+    faults = [
+        {"kind": "disk-fail", "at": "0s", "target": {"disk": "r0/m0/d0"}},
+        {"kind": "machine-crash", "at": "1m", "duration": "5m", "target": {"machine": names, "mode": "all"}},
+    ]
+    outcome = BatchedRuns(loaded(pangu, faults=faults)).simulate(0)
+    assert outcome.unavailable_group_s == 300 * int(np.isin(hit, [0, *others]).all(axis=1).sum())
+    assert outcome.lost_chunks == 0
+
+
+def test_the_groups_of_a_disk_come_in_the_same_order_however_they_came_there():
+    table = BatchedRuns(loaded({})).layout.table
+    groups = table.on_disk(0)
+    loops.write_index(table.arrays, 0, groups[::-1].copy())
+    assert table.on_disk(0).tolist() == groups.tolist() == np.flatnonzero((table.arrays.disks == 0).any(axis=1)).tolist()
 
 
 # Order, delay, damage
@@ -372,7 +394,7 @@ def test_the_estimate_counts_the_repairs_of_a_batched_run():
     ("model", "size", "words"),
     [
         ("explicit", "10PB", "need 21.3 GiB .* has 8.0 GiB: set pangu.model: batched"),
-        ("batched", "100PB", r"need 39\.\d GiB"),
+        ("batched", "100PB", r"need 40\.\d GiB"),
     ],
 )
 def test_a_dataset_beyond_the_memory_is_refused_with_the_figure(model, size, words, monkeypatch):

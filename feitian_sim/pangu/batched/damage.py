@@ -36,8 +36,7 @@ class ContentsOfDisk:
         groups = self._table.on_disk(self._disk)
         if not len(groups):
             return None
-        place = int(uniform * len(groups))
-        group = int(np.partition(groups, place)[place])
+        group = int(groups[int(uniform * len(groups))])
         self._destroy(self._disk, group)
         return f"{'stripe' if self._table.scheme.is_code else 'chunk'} {group}"
 

@@ -117,7 +117,7 @@ class GroupTable:
         return sums
 
     def on_disk(self, disk: int) -> Numbers:
-        """The groups with a piece on a disk, each once."""
+        """The groups with a piece on a disk, ascending: the order does not depend on when the index was last tidied."""
         table = self.arrays
         groups = np.empty(table.entries[disk], dtype=np.int32)
         if len(groups):
@@ -125,6 +125,8 @@ class GroupTable:
         if len(groups) != table.held[disk]:
             groups = np.unique(groups[(table.disks[groups] == disk).any(axis=1)])
             loops.write_index(table, disk, groups)
+        else:
+            groups.sort()
         return groups
 
     def on_server(self, server: int) -> Numbers:
