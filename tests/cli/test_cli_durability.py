@@ -157,6 +157,16 @@ def test_a_machine_that_never_returns_loses_its_data(answer):
     assert "never ends" in crashed["notes"][0]
 
 
+def test_notes_tell_of_a_small_dataset_and_of_no_rack_to_spare(cell: Path):
+    small, large, tight = (
+        " ".join(Assessment(load(cell, settings)).notes)
+        for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3"])
+    )
+    assert "With 50 pieces on a server much of that is chance" in small
+    assert not large
+    assert "no spare failure domain" in tight
+
+
 def test_the_target_names_the_cheapest_first_and_the_folder_repeats(cell: Path):
     vary = {"pangu.redundancy": ["replicas-2", "replicas-3", "rs-4-2"]}
     found = feitian_sim.durability(cell, vary, target=8, output=cell.parent, runs=2, figures=True)

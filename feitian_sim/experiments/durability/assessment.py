@@ -47,6 +47,8 @@ _REPAIRS_IN_HORIZON = 10
 _BUSIEST = 0.3
 #: A probe ends after this time; a piece that is not repaired by then counts as never repaired.
 _PROBE_NS = YEAR // 12
+#: The share by which chance may fill a server more than the mean before a note says so.
+_UNEVEN = 0.1
 #: Group tables in memory at once: the first, the last, and that of a run.
 _TABLES = 3
 
@@ -83,8 +85,23 @@ class Assessment:
         tell("placing the data")
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES)
         #: What a reader must know of how the scenario was taken.
-        self.notes = [*changes, *self.runs.left_out]
+        self.notes = [*changes, *self.runs.left_out, *(one.message for one in loaded.warnings), *self._uneven()]
         self.table = self._table(self.runs.layout.disks)
+
+    def _uneven(self) -> list[str]:
+        """The note for a dataset so small that chance fills one server much more than the others."""
+        layout = self.runs.layout
+        used = layout.table.by_server(layout.table.arrays.used_bytes)[layout.view.alive]
+        capacity = layout.view.capacity_bytes[layout.view.alive]
+        pieces = int(layout.held.sum()) / len(used)
+        above = float((used / np.maximum(capacity, 1)).max() * capacity.sum() / used.sum()) - 1
+        # The largest of n Poisson counts lies about sqrt(2 ln n) standard deviations above their mean.
+        if min(above, math.sqrt(2 * steady.log(len(used)) / pieces)) <= _UNEVEN:
+            return []
+        return [
+            f"usable share and cost follow the fullest server, which has {above:.0%} more than the mean. With "
+            f"{pieces:,.0f} pieces on a server much of that is chance: give pangu.dataset its real size to compare costs"
+        ]
 
     def _table(self, disks: npt.NDArray[np.integer]) -> PieceTable:
         layout = self.runs.layout
@@ -298,6 +315,9 @@ class Assessment:
         if plain is None or plain.losses is None:
             return "plain simulation serves, without durability.repair"
         seen = plain.losses.effective
+        rare = [one.losses for one in findings.values() if one.method != "plain" and one.losses is not None]
+        if not seen and sum(one.effective >= FEWEST_EFFECTIVE for one in rare) > 1:
+            return "the two methods for rare losses contradict each other; another --seed shows whether that is chance"
         runs = math.ceil(1.2 * len(self.outcomes) * FEWEST_EFFECTIVE / max(seen, 1.0))
         return f"plain simulation serves with {'about' if seen else 'more than'} {runs:,} runs: --runs {runs}"
 

@@ -64,8 +64,8 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
     assert losses is not None, finding
     if losses.effective < FEWEST_EFFECTIVE:
         return f"its effective sample size is {losses.effective:.0f}, and {FEWEST_EFFECTIVE} are needed"
-    # Each witness: its name, our amount and its own, and whether its own is only a lower bound.
-    witnesses = [] if closed_form is None else [("the Markov chain", losses.groups, closed_form, False)]
+    # Each witness: its name, what is compared, our amount and its own, and whether its own is only a lower bound.
+    witnesses = [] if closed_form is None else [("the Markov chain", "lost groups", losses.groups, closed_form, False)]
     for other in findings.values():
         if finding.method == "plain" or other is finding or other.losses is None:
             # The simulation is the model itself: the other methods are held against it, not it against them.
@@ -73,19 +73,19 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
         name, is_bound = NAMES[other.method], bool(other.left_out)
         own = losses.widened(doubt) if other.method == "plain" else losses
         if other.method == "plain" or other.losses.effective >= FEWEST_EFFECTIVE:
-            witnesses.append((name, own.incidents, other.losses.incidents, is_bound))
+            witnesses.append((name, "incidents", own.incidents, other.losses.incidents, is_bound))
         if other.losses.effective >= FEWEST_EFFECTIVE:
-            witnesses.append((name, own.size_bytes, other.losses.size_bytes, is_bound))
+            witnesses.append((name, "lost bytes", own.size_bytes, other.losses.size_bytes, is_bound))
         elif other.method == "plain" and other.losses.size_bytes.value:
             # A few incidents may lack the large ones, so their bytes refute only a smaller figure.
-            witnesses.append((name, own.size_bytes, other.losses.size_bytes, True))
-    for name, ours, theirs, is_bound in witnesses:
+            witnesses.append((name, "lost bytes", own.size_bytes, other.losses.size_bytes, True))
+    for name, what, ours, theirs, is_bound in witnesses:
         below = 0.0 if finding.left_out else theirs.errors_above(ours)
         above = 0.0 if is_bound else ours.errors_above(theirs)
         if max(below, above) > MOST_ERRORS:
             return (
                 f"it lies {max(below, above):.1f} standard errors {'below' if below else 'above'} {name} "
-                f"({ours.value:.3g} against {theirs.value:.3g})"
+                f"({ours.value:.3g} against {theirs.value:.3g} {what} within the horizon)"
             )
     return ""
 
