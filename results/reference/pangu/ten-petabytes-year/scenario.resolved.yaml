@@ -6,7 +6,8 @@ description: 'Features P1 and P6 at full size, in the batched model: 10^8 files,
   last?", 2013) and are two and a half years old, so that wear-out sets in halfway. A machine is down every 4.3
   months, in nine cases of ten for less than the 15 minutes after which it is declared dead, and a rack every 10.2
   years (Ford et al., OSDI 2010). Sector errors wait for the scrubber. Two racks are added after three months, and
-  one is decommissioned after nine. It takes minutes and 5 GiB; `--set pangu.dataset.bytes=100TB` takes seconds.'
+  one is decommissioned after nine. It takes five minutes and 5 GiB; `--set pangu.dataset.bytes=100TB` takes under
+  one.'
 seed: 42
 runs: 1
 duration: 1year

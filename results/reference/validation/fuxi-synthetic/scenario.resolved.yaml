@@ -2,7 +2,7 @@ name: fuxi-synthetic
 question: Are resources used as fully, and are jobs held up as little, as the Fuxi paper measured?
 description: "The synthetic load of the paper at a fifth of its size: 1,000 machines for 5,000, 200 jobs kept running
   for 1,000, of the paper's two types and six shapes, for twenty minutes, of which the last ten count; it takes
-  about an hour. What the load needs and is not published for it follows from what is. Workers: 0.386 for an instance,
+  half an hour. What the load needs and is not published for it follows from what is. Workers: 0.386 for an instance,
   as in production (table 1: 16,295,167 for 42,266,899). Instances: 20.7 s on average, since by Little's law one
   keeps a worker busy for 25.3 s (1,000 jobs of 3,072 instances on average, each job 359.89 s, on 215,800 workers
   at a time), of which 0.386 starts of 11.84 s are no work; those of a job differ by 0.26 (see spread). Cores: 23
@@ -36,6 +36,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 10ms
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -90,6 +91,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -115,6 +117,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -180,6 +186,7 @@ fuxi:
   retry: 1s
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 1.0
     reserved_memory: 7600MB
@@ -226,6 +233,7 @@ fuxi:
     snapshot_every: 5s
     attempts: 4
     decision_cost: 25us
+    batch: 30s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -257,7 +265,6 @@ fuxi:
     attempts: 4
     look_every: 5s
     settle: 15s
-    store: 100us
     client:
       call: 2s
       backoff: 40ms
@@ -584,6 +591,7 @@ validation:
       absolute: '0.02'
     source: figure 10
     calibrated: true
+  not_expressed: []
   quick: false
 calibrated:
 - fuxi.decisions_at_once
