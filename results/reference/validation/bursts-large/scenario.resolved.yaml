@@ -546,7 +546,7 @@ validation:
       pangu.dataset.bytes: 16666666MiB
       pangu.placement: '{kind: node-group, machine_window: 501}'
     tolerance:
-      bound: lower
+      standard_errors: 3.0
     source: '1-(1-q)^(N*C(S+1,2)); an upper bound: neighbouring sets fail together, and not all hold a chunk'
     calibrated: false
   - quantity: random R3 P loss (N=10000, F=100, chunks_per_node=10000, M=33333333)
@@ -859,7 +859,7 @@ validation:
       pangu.dataset.bytes: 33333333MiB
       pangu.placement: '{kind: node-group, machine_window: 51}'
     tolerance:
-      bound: lower
+      standard_errors: 3.0
     source: '1-(1-q)^(N*C(S+1,2)); an upper bound: neighbouring sets fail together, and not all hold a chunk'
     calibrated: false
   - quantity: copyset R3 number of copysets (N=10000, S=100, P=50)
@@ -938,7 +938,7 @@ validation:
       pangu.dataset.bytes: 33333333MiB
       pangu.placement: '{kind: node-group, machine_window: 101}'
     tolerance:
-      bound: lower
+      standard_errors: 3.0
     source: '1-(1-q)^(N*C(S+1,2)); an upper bound: neighbouring sets fail together, and not all hold a chunk'
     calibrated: false
   - quantity: copyset R3 P loss exact (N=10000, F=100, S=200)
