@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from copy import copy
 from dataclasses import dataclass
+from typing import Any
 
 import numpy as np
 
@@ -202,5 +203,5 @@ class GroupTable:
         return Recount(*map(int, loops.recount(self.arrays)))
 
 
-def _columns(records: Column) -> dict[str, Column]:
+def _columns(records: Column) -> dict[str, Any]:
     return {name: records[name] for name in records.dtype.names or ()}
