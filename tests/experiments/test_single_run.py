@@ -1,4 +1,4 @@
-"""One run after another in one process."""
+"""Successive runs in one process."""
 
 from __future__ import annotations
 

@@ -97,7 +97,7 @@ class WorkBuilder:
     def _behind_barriers(
         self, number: int, instance: int
     ) -> tuple[tuple[Split, ...], tuple[Offer, ...], tuple[DataRead, ...]]:
-        """What an instance reads of tasks that have ended: files in Pangu, outputs on machines, and its part of these."""
+        """The inputs of an instance from tasks that have ended: files in Pangu, outputs on machines, and its part."""
         task = self._core.tasks[number]
         files: tuple[Split, ...] = ()
         offers: tuple[Offer, ...] = ()
