@@ -61,6 +61,11 @@ class Checker:
         judging = [invariant for invariant in self.invariants if invariant.is_judging]
         return {one.id: one.evaluated for one in judging if one.evaluated or self._must_judge(one)}
 
+    @property
+    def applicable(self) -> Mapping[str, int]:
+        """How often each invariant had something to judge; with those that need not have had anything."""
+        return {one.id: one.evaluated for one in self.invariants if one.is_judging}
+
     def _must_judge(self, invariant: Invariant) -> bool:
         return not invariant.surely_with or any(part in self._parts for part in invariant.surely_with)
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -14,6 +15,7 @@ from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import bar_or_lines
 
 if TYPE_CHECKING:
+    from feitian_sim.experiments.check.coverage import Coverage
     from feitian_sim.experiments.check.failure_scenario import Kept
     from feitian_sim.experiments.check.seed_search import Hunt, Told
     from feitian_sim.experiments.check.trial import Arena
@@ -23,8 +25,23 @@ _DEFAULT = Path("scenarios/check/platform.yaml")
 _SHRUNK = 3
 
 
+@dataclass(frozen=True, slots=True)
+class _Checked:
+    """Result of one scenario: the search, its shrunk failures, and the seeds that were not repeatable."""
+
+    arena: Arena
+    found: Hunt
+    kept: list[Kept]
+    leaks: list[str]
+
+    @property
+    def failed(self) -> bool:
+        """Whether an invariant was violated, was never judged in many seeds, or a seed was not repeatable."""
+        return bool(self.found.failed or self.leaks or _unjudged(self.found))
+
+
 @click.command("check", short_help="Search for failures under random faults, with many seeds.")
-@click.argument("file", type=click.Path(path_type=Path), default=_DEFAULT)
+@click.argument("files", nargs=-1, type=click.Path(path_type=Path), metavar="[FILE]...")
 @click.option("--seeds", "-n", type=click.IntRange(min=1), default=100, show_default=True, help="Number of seeds.")
 @click.option("--seed", "first", type=click.IntRange(min=0), default=0, show_default=True, help="The first seed.")
 @click.option("--jobs", "-j", type=click.IntRange(min=1), default=1, show_default=True, help="Number of processes.")
@@ -34,6 +51,7 @@ _SHRUNK = 3
     help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, none.",
 )
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key of the scenario. Repeatable.")
+@click.option("--coverage", is_flag=True, help="Count the faults, messages, refusals and invariants that were exercised.")
 @click.option("--no-shrink", is_flag=True, help="Only name the failing seeds, do not shrink them.")
 @click.option("--keep-going", is_flag=True, help="Run all seeds. Default: stop after 3 failing ones.")
 @click.option(
@@ -44,12 +62,13 @@ _SHRUNK = 3
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 def check_command(
-    file: Path,
+    files: tuple[Path, ...],
     seeds: int,
     first: int,
     jobs: int,
     profile: str | None,
     overrides: tuple[str, ...],
+    coverage: bool,
     no_shrink: bool,
     keep_going: bool,
     double: int,
@@ -57,34 +76,98 @@ def check_command(
     as_json: bool,
     quiet: bool,
 ) -> ExitCode:
-    """Run FILE under random faults and report the invariants that did not hold; the exit code is then 1."""
+    """Run each FILE under random faults and report the invariants that did not hold; the exit code is then 1.
+
+    A folder stands for all scenarios in it. The coverage is that of all of them together.
+    """
     from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt
     from feitian_sim.experiments.check.trial import Arena
     from feitian_sim.experiments.signals import interruptible
     from feitian_sim.experiments.store import probe, refusing
     from feitian_sim.scenario import load
 
-    arena = Arena(load(file, overrides), profile)
+    # All is checked now, and not when a search of hours has come to a wrong file, or has found a failure to write.
+    arenas = [Arena(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
     if not no_shrink:
-        # Checked now, and not when a search of hours has found a failure to write.
         with refusing(output):
             probe(output)
-    with interruptible():
-        fails_by_itself(arena)
-        with _shown(quiet) as told:
-            try:
-                found = hunt(arena, first, seeds, jobs, told, None if keep_going else _SHRUNK)
-            except KeyboardInterrupt as error:
-                _say_interrupted(getattr(error, "found", None))
-                raise
-        leaks = _leaks(arena, first, min(double, seeds), found)
-        kept = [] if no_shrink else _kept(arena, found, output)
+    results: list[_Checked] = []
+    for arena in arenas:
+        if len(arenas) > 1 and not as_json:
+            click.echo(f"\n{arena.loaded.path}" if results else arena.loaded.path)
+        with interruptible():
+            fails_by_itself(arena)
+            with _shown(quiet) as told:
+                try:
+                    found = hunt(arena, first, seeds, jobs, told, None if keep_going else _SHRUNK, coverage=coverage)
+                except KeyboardInterrupt as error:
+                    _say_interrupted(getattr(error, "found", None))
+                    raise
+            leaks = _leaks(arena, first, min(double, seeds), found)
+            results.append(_Checked(arena, found, [] if no_shrink else _kept(arena, found, output), leaks))
+        if not as_json:
+            _print(results[-1], first)
+    _finish(results, coverage, as_json)
+    return ExitCode.FAILED if any(one.failed for one in results) else ExitCode.DONE
+
+
+def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
+    """The files, and the scenarios in the folders. Raises click.BadParameter for a folder without any."""
+    files: list[Path] = []
+    for path in paths:
+        inside = sorted(path.glob("*.yaml")) if path.is_dir() else [path]
+        if not inside:
+            raise click.BadParameter(f"the folder {path} has no file *.yaml; name a scenario, or a folder of scenarios")
+        files += inside
+    return files
+
+
+def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None:
+    """Print what concerns all scenarios together."""
+    from feitian_sim.experiments.check.coverage import Coverage
+
+    coverage = Coverage()
+    for one in results:
+        coverage.join(one.found.coverage)
     if as_json:
-        print_json(_document(arena, found, kept, leaks))
-    else:
-        _print(arena, found, kept, leaks, first)
-    unjudged = _unjudged(found)
-    return ExitCode.FAILED if found.failed or leaks or unjudged else ExitCode.DONE
+        documents = [_document(one) for one in results]
+        whole = documents[0] if len(documents) == 1 else {"schema_version": 1, "checks": documents}
+        print_json(whole | _coverage_document(coverage) if with_coverage else whole)
+        return
+    if with_coverage:
+        _print_coverage(coverage)
+    if len(results) > 1:
+        failed = ", ".join(str(one.arena.loaded.path) for one in results if one.failed)
+        click.echo(
+            f"\n{len(results)} checks, {sum(one.found.seeds for one in results):,} seeds; failed: {failed or 'none'}"
+        )
+
+
+def _print_coverage(coverage: Coverage) -> None:
+    from feitian_sim.experiments.check.coverage import GROUPS
+
+    for group in GROUPS:
+        items = [(group, name) for name in coverage.names(group)]
+        rows = [(item[1], f"{coverage.times[item]:,}", f"{coverage.seeds[item]:,}") for item in items]
+        click.echo("")
+        print_table((group, "times", "in seeds"), rows, right=(1, 2))
+    click.echo("")
+    for group in GROUPS:
+        count, never = len(coverage.names(group)), coverage.never(group)
+        click.echo(f"{group}: {count - len(never)} of {count} exercised{'; never: ' if never else ''}{', '.join(never)}")
+
+
+def _coverage_document(coverage: Coverage) -> dict[str, Any]:
+    from feitian_sim.experiments.check.coverage import GROUPS
+
+    counts = {
+        group: {
+            name: {"times": coverage.times[group, name], "seeds": coverage.seeds[group, name]}
+            for name in coverage.names(group)
+        }
+        for group in GROUPS
+    }
+    return {"coverage": counts, "never_exercised": {group: coverage.never(group) for group in GROUPS}}
 
 
 def _unjudged(found: Hunt) -> tuple[str, ...]:
@@ -118,7 +201,10 @@ def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
     return kept
 
 
-def _print(arena: Arena, found: Hunt, kept: list[Kept], leaks: list[str], first: int) -> None:
+def _print(checked: _Checked, first: int) -> None:
+    from feitian_sim.experiments.check.seed_search import remedies
+
+    arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     path = arena.loaded.path
     for one in kept:
         shrunk = one.shrunk
@@ -135,8 +221,9 @@ def _print(arena: Arena, found: Hunt, kept: list[Kept], leaks: list[str], first:
         click.echo(f"  replay it: feitian check {path} --profile {arena.profile} --seed {finding.seed} --seeds 1")
     for leak in leaks:
         click.echo(f"not repeatable: {leak}")
-    if unjudged := found.unjudged:
-        click.echo(f"never checked: {', '.join(unjudged)}{'' if _unjudged(found) else ' (few seeds)'}")
+    for name, (claim, remedy) in remedies(arena, found.unjudged).items():
+        click.echo(f"never judged: {name}: {claim}")
+        click.echo(f"  to have it judged: {'' if _unjudged(found) else 'run more seeds, or '}{remedy}")
     if unreached := found.unreached:
         click.echo(f"never reached: {'; '.join(unreached[:8])}{' ...' if len(unreached) > 8 else ''}")
     rows = [
@@ -149,9 +236,11 @@ def _print(arena: Arena, found: Hunt, kept: list[Kept], leaks: list[str], first:
     print_table(("", "", ""), rows)
 
 
-def _document(arena: Arena, found: Hunt, kept: list[Kept], leaks: list[str]) -> dict[str, Any]:
+def _document(checked: _Checked) -> dict[str, Any]:
+    from feitian_sim.experiments.check.seed_search import remedies
     from feitian_sim.experiments.manifest import total_digest
 
+    arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     paths = {one.finding.seed: (str(one.path), one) for one in kept}
     failed = []
     for finding in found.failed:
@@ -176,6 +265,7 @@ def _document(arena: Arena, found: Hunt, kept: list[Kept], leaks: list[str]) -> 
         "not_repeatable": leaks,
         "judged": dict(sorted(found.evaluated.items())),
         "never_judged": list(found.unjudged),
+        "remedies": {name: remedy for name, (_, remedy) in remedies(arena, found.unjudged).items()},
         "reached": dict(sorted(found.reached.items())),
         "never_reached": list(found.unreached),
     }

@@ -207,3 +207,32 @@ class CallEnded(Fact):
 
     number: int
     error: str
+
+
+@fact("kuafu.message_served", canonical=False, detail=True)
+class MessageServed(Fact):
+    """A port serves the messages of a class from now on."""
+
+    message_class: type
+
+
+@fact("kuafu.message_came", canonical=False, detail=True)
+class MessageCame(Fact):
+    """A request or a note of a class has arrived, and the guard has admitted it."""
+
+    message_class: type
+
+
+@fact("kuafu.message_denied", canonical=False, detail=True)
+class MessageDenied(Fact):
+    """The guard has denied a request or a note."""
+
+    reason: str
+
+
+@fact("kuafu.result_came", canonical=False, detail=True)
+class ResultCame(Fact):
+    """A call has ended for its caller: with an ``answer``, or with this kind of ``error``."""
+
+    answer: object
+    error: str

@@ -23,6 +23,7 @@ from feitian_sim.kuafu.facts import (
     ConnectionOpened,
     Connections,
     EnvelopeLeft,
+    MessageCame,
     MethodTotals,
     ReleaseTotals,
     RequestAdmitted,
@@ -31,6 +32,7 @@ from feitian_sim.kuafu.faulty_endpoint import ReleaseErrors, faulty
 from feitian_sim.kuafu.guard import Credential, Guard, Need
 from feitian_sim.kuafu.keepalive import Keepalive
 from feitian_sim.kuafu.measured_endpoint import MeasuredEndpoint, MeasuredTracedEndpoint
+from feitian_sim.kuafu.message_trace import message_tracing
 from feitian_sim.kuafu.messages import RESET_BYTES
 from feitian_sim.kuafu.method_stats import Method, method_name
 from feitian_sim.kuafu.open_connections import OpenConnections
@@ -71,6 +73,8 @@ class Kuafu:
             sim.final_probes.append(self._explain_open_calls)
         if sim.facts.wants(CallMade):
             self._endpoint_class = call_tracing(self._endpoint_class)
+        if sim.facts.wants(MessageCame):
+            self._endpoint_class = message_tracing(self._endpoint_class)
         self._faulty_class = faulty(self._endpoint_class)
         datacenter.network.keepers.append(self)
         self.keepalive = Keepalive(datacenter.network, config.keepalive)

@@ -166,3 +166,8 @@ class Replacement:
     waits_for: str
     leader: str
     servers: Servers = ()
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error in a server's reply to a client, if there is one."""
+    return (answer.answer.error,) if isinstance(answer, Reply) and answer.answer.error else ()

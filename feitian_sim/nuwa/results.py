@@ -24,6 +24,8 @@ ERRORS = {
     "bad-request": "the request means nothing",
     "denied": "the guard did not let it through",
 }
+#: The errors that servers answer. A client finds the other two by itself.
+SERVER_ERRORS = tuple(error for error in ERRORS if error not in ("other-cell", "denied"))
 
 
 @record

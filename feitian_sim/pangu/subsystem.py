@@ -25,6 +25,11 @@ PANGU = Subsystem(
         Choice("pangu.rebalance", "rebalancer", REBALANCERS, Rebalancer, ("plan", "placement")),
     ),
     features=lambda config, _: ("pangu.code",) if config.code is not None else (),
+    refusals=(
+        *("no-node", "exists", "not-empty", "busy", "beyond-end", "kind", "fenced", "sealed", "unaligned", "full"),
+        *("no-replica", "Failed", "WriteRefused", "AppendRefused", "PullRefused", "BlocksRefused", "CloneFailed"),
+    ),
+    refusals_in="feitian_sim.pangu.refusals:refusals_in",
     parameters=("repair", "drain", "scrub", "request"),
     numbers=(
         Number(

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.nuwa import metrics
 from feitian_sim.nuwa.config import NuwaConfig
+from feitian_sim.nuwa.results import SERVER_ERRORS
 from feitian_sim.replog import metrics as log_metrics
 from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack
 
@@ -43,4 +44,6 @@ NUWA = Subsystem(
     quorums=(ROLE,),
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.nuwa.messages:refusals_in",
 )

@@ -144,6 +144,10 @@ class Subsystem:
     parameters: tuple[str, ...] = ()
     #: Classes of invariants beside those of the catalogue in ``checking/``.
     invariants: tuple[type[Any], ...] = ()
+    #: The codes with which its servers refuse requests, for ``feitian check --coverage``.
+    refusals: tuple[str, ...] = ()
+    #: Finds such codes in an answer; an answer of another subsystem has none.
+    refusals_in: Reference = lambda answer: ()
     #: Kinds of load beside those of ``workloads/``.
     loads: tuple[LoadKind, ...] = ()
     #: Names of its features that are configured, for invariants that judge only those.

@@ -123,7 +123,7 @@ class Platform:
         self._loaded = loaded
         self.sim = _simulation(scenario, run, event_hash, recorder, causes)
         #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
-        self.checker = _checker(scenario, self.sim)
+        self.checker = checker_of(scenario, self.sim.facts)
         self.facts = FactTables(self.sim.facts) if tables else None
         if subscribe is not None:
             subscribe(self.sim.facts)
@@ -334,7 +334,8 @@ def _ignored(*_: object) -> None:
     """Schedule nothing: the run is over."""
 
 
-def _checker(scenario: Scenario, sim: Simulation) -> Checker | None:
+def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
+    """The oracles of a run of this scenario, subscribed to its facts; None where it has no ``check``."""
     if scenario.check is None:
         return None
     configs = scenario.configured()
@@ -342,7 +343,7 @@ def _checker(scenario: Scenario, sim: Simulation) -> Checker | None:
     features = [feature for one in there for feature in one.features(configs[one.name], configs)]
     # By the names of subsystems, features and kinds of load an invariant knows whether it has anything to judge.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
-    return Checker(scenario.check, sim.facts, parts, [invariant for one in there for invariant in one.invariants])
+    return Checker(scenario.check, facts, parts, [invariant for one in there for invariant in one.invariants])
 
 
 def build(

@@ -9,6 +9,7 @@ from time import process_time
 from typing import Any
 
 from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.experiments.check.coverage import Item, Tally
 from feitian_sim.experiments.check.trial import Arena, Trial
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.wiring import Platform
@@ -35,6 +36,8 @@ class Finding:
     probes: dict[str, int] = field(default_factory=dict)
     events: int = 0
     cpu_s: float = 0.0
+    #: How often each fault, message, refusal and invariant was exercised; empty unless that was asked for.
+    exercised: dict[Item, int] = field(default_factory=dict)
 
     @property
     def failed(self) -> bool:
@@ -42,13 +45,13 @@ class Finding:
         return bool(self.invariant)
 
 
-def judge(arena: Arena, trial: Trial, recorder: Any = None) -> Finding:
-    """Run a trial. ``recorder(sim)`` may subscribe to more facts."""
+def judge(arena: Arena, trial: Trial, recorder: Any = None, *, coverage: bool = False) -> Finding:
+    """Run a trial. ``recorder(sim)`` may subscribe to more facts. ``coverage``: count what the trial exercises."""
     # A run is too short for garbage collection to be worth it. It is collected right after, while it is in the cache.
     was_collecting = gc.isenabled()
     gc.disable()
     try:
-        return _judged(arena, trial, recorder)
+        return _judged(arena, trial, recorder, coverage)
     finally:
         arena.judged += 1
         gc.collect(2 if not arena.judged % _LOOK_AT_ALL_EVERY else 0)
@@ -56,12 +59,13 @@ def judge(arena: Arena, trial: Trial, recorder: Any = None) -> Finding:
             gc.enable()
 
 
-def _judged(arena: Arena, trial: Trial, recorder: Any) -> Finding:
+def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Finding:
     began_s = process_time()
     platform: Platform | None = None
     wrong: dict[str, Any] = {}
+    tally = Tally(arena.loaded.scenario, ()) if coverage else None
     try:
-        platform = Platform(arena.scenario(trial), 0, tables=False)
+        platform = Platform(arena.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
         if recorder is not None:
             recorder(platform.sim)
         platform.simulate()
@@ -88,6 +92,7 @@ def _judged(arena: Arena, trial: Trial, recorder: Any) -> Finding:
         probes=dict(checker.probed),
         events=sim.event_count,
         cpu_s=process_time() - began_s,
+        exercised=tally.with_invariants(checker.applicable) if tally else {},
     )
     if recorder is None:
         platform.dissolve()

@@ -8,22 +8,26 @@ and a finding like any other.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Collection, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ProcessPoolExecutor, wait
 from dataclasses import dataclass, field
 from pathlib import Path
 from time import monotonic
 from typing import Any
 
+from feitian_sim.checking.remedies import remedy
+from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.run_trial import Finding, judge
 from feitian_sim.experiments.check.trial import Arena
 from feitian_sim.experiments.executors import one_process
 from feitian_sim.experiments.signals import raise_if_requested
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
+from feitian_sim.scenario.wiring import checker_of
 
-#: Number of seeds in a worker's batch.
+#: Most seeds in a worker's batch, and fewest batches of a worker: all workers then end at about the same time.
 _BATCH = 25
+_BATCHES_OF_A_WORKER = 8
 _LOOK_EVERY_S = 0.5
 #: With fewer seeds, an invariant that was never evaluated may simply not have been reached.
 ENOUGH_SEEDS = 50
@@ -52,6 +56,8 @@ class Hunt:
     reached: Counter[str] = field(default_factory=Counter)
     #: A digest over the digests of all seeds, in order of the seeds.
     digests: dict[int, str] = field(default_factory=dict)
+    #: Empty unless it was asked for.
+    coverage: Coverage = field(default_factory=Coverage)
 
     def take(self, finding: Finding) -> None:
         """Add the result of one more seed."""
@@ -60,6 +66,7 @@ class Hunt:
         self.events += finding.events
         self.evaluated.update(finding.evaluated)
         self.reached.update({name: int(count > 0) for name, count in finding.probes.items()})
+        self.coverage.take(finding.exercised)
         self.digests[finding.seed] = finding.digest
         if finding.failed:
             self.failed.append(finding)
@@ -83,10 +90,12 @@ def hunt(
     jobs: int = 1,
     told: Callable[[Told], None] | None = None,
     most_failures: int | None = None,
+    *,
+    coverage: bool = False,
 ) -> Hunt:
     """Run the seeds from ``first`` on; ends early after ``most_failures``. An interruption keeps the results so far."""
     found, began_s = Hunt(), monotonic()
-    findings = _here(arena, first, seeds) if jobs == 1 else _beside(arena, first, seeds, jobs)
+    findings = _here(arena, first, seeds, coverage) if jobs == 1 else _beside(arena, first, seeds, jobs, coverage)
     try:
         for finding in findings:
             found.take(finding)
@@ -101,15 +110,16 @@ def hunt(
     return found
 
 
-def _here(arena: Arena, first: int, seeds: int) -> Iterator[Finding]:
+def _here(arena: Arena, first: int, seeds: int, coverage: bool) -> Iterator[Finding]:
     for seed in range(first, first + seeds):
         raise_if_requested()
-        yield judge(arena, arena.trial(seed))
+        yield judge(arena, arena.trial(seed), coverage=coverage)
 
 
-def _beside(arena: Arena, first: int, seeds: int, jobs: int) -> Iterator[Finding]:
+def _beside(arena: Arena, first: int, seeds: int, jobs: int, coverage: bool) -> Iterator[Finding]:
     loaded = arena.loaded
-    batches = [(start, min(_BATCH, first + seeds - start)) for start in range(first, first + seeds, _BATCH)]
+    size = max(1, min(_BATCH, seeds // (_BATCHES_OF_A_WORKER * jobs)))
+    batches = [(start, min(size, first + seeds - start)) for start in range(first, first + seeds, size)]
     pools = [one_process() for _ in range(min(jobs, len(batches)))]
     running: dict[Future[Any], ProcessPoolExecutor] = {}
     waiting = iter(batches)
@@ -117,7 +127,7 @@ def _beside(arena: Arena, first: int, seeds: int, jobs: int) -> Iterator[Finding
     def begin(pool: ProcessPoolExecutor) -> None:
         batch = next(waiting, None)
         if batch is not None:
-            running[pool.submit(judge_batch, loaded.path, loaded.overrides, arena.profile, *batch)] = pool
+            running[pool.submit(judge_batch, loaded.path, loaded.overrides, arena.profile, *batch, coverage)] = pool
 
     try:
         for pool in pools:
@@ -138,13 +148,24 @@ def _beside(arena: Arena, first: int, seeds: int, jobs: int) -> Iterator[Finding
 _arenas: dict[tuple[str, tuple[str, ...], str], Arena] = {}
 
 
-def judge_batch(path: Path, overrides: tuple[str, ...], profile: str, first: int, seeds: int) -> list[Finding]:
+def judge_batch(
+    path: Path, overrides: tuple[str, ...], profile: str, first: int, seeds: int, coverage: bool
+) -> list[Finding]:
     """In a worker: run some seeds. The scenario is read once in each process."""
     key = (str(path), overrides, profile)
     arena = _arenas.get(key)
     if arena is None:
         arena = _arenas[key] = Arena(load(path, overrides), profile)
-    return [judge(arena, arena.trial(seed)) for seed in range(first, first + seeds)]
+    return [judge(arena, arena.trial(seed), coverage=coverage) for seed in range(first, first + seeds)]
+
+
+def remedies(arena: Arena, unjudged: Collection[str]) -> dict[str, tuple[str, str]]:
+    """For each of these invariants of a check: its claim, and what would give it something to judge."""
+    # A single trial may lack some of the loads.
+    whole = arena.scenario(arena.trial(0)).scenario.model_copy(update={"load": arena.loaded.scenario.load})
+    checker = checker_of(whole, FactBus(lambda: 0))
+    assert checker is not None
+    return {one.id: (one.claim, remedy(one)) for one in checker.invariants if one.id in unjudged}
 
 
 def fails_by_itself(arena: Arena) -> Finding:

@@ -1,0 +1,108 @@
+"""Coverage of a check: how often its seeds exercised each fault, each kind of message, each refusal and each invariant.
+
+A check that finds nothing says nothing about what it never tried. So all that could have happened is listed, and what
+did not happen counts as zero:
+
+- *faults*: the kinds that the profile can draw on this cluster. A strike without effect does not count.
+- *messages*: the classes of requests and notes that any port has served. One counts when the guard has admitted it.
+- *refusals*: the errors of a call, the reasons of the guard, and the codes that the scenario's subsystems declare
+  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.refusals`). One counts when the caller gets it. Refusals that have
+  only a text count together, as ``kuafu.remote``.
+- *invariants*: those that apply to the scenario. One counts each time that it has something to judge.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from functools import cache
+from typing import Literal, get_args
+
+from feitian_sim.faults.facts import FaultStarted
+from feitian_sim.kernel import FactBus
+from feitian_sim.kuafu.call import ErrorKind
+from feitian_sim.kuafu.facts import MessageCame, MessageDenied, MessageServed, ResultCame
+from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.scenario import Scenario
+from feitian_sim.zhongkui.verify import Reason
+
+Group = Literal["faults", "messages", "refusals", "invariants"]
+GROUPS: tuple[Group, ...] = get_args(Group)
+#: A thing that can be exercised: its group and its name.
+Item = tuple[Group, str]
+#: A client makes this error itself, before any call: no server is listed under the name.
+_NO_CALL = "unavailable"
+
+
+class Tally:
+    """Counts the faults, messages and refusals of one run; ``fault_kinds`` are those that can be drawn."""
+
+    def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
+        configured = scenario.configured()
+        refusing = [one for one in scenario.subsystems if one.name in configured and one.refusals]
+        self._finders = [(one.name, resolved(one.refusals_in)) for one in refusing]
+        refusals = [
+            *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
+            *(f"zhongkui.{reason}" for reason in Reason),
+            *(f"{one.name}.{code}" for one in refusing for code in one.refusals),
+        ]
+        self._counts: Counter[Item] = Counter()
+        self._counts.update({("faults", kind): 0 for kind in fault_kinds})
+        self._counts.update({("refusals", name): 0 for name in refusals})
+
+    def subscribe(self, facts: FactBus) -> None:
+        """Begin to count; to be called before the platform is built."""
+        facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
+        facts.subscribe(MessageServed, lambda _, fact: self._add("messages", _name_of(fact.message_class), 0))
+        facts.subscribe(MessageCame, lambda _, fact: self._add("messages", _name_of(fact.message_class)))
+        facts.subscribe(MessageDenied, lambda _, fact: self._add("refusals", f"zhongkui.{fact.reason}"))
+        facts.subscribe(ResultCame, self._ended)
+
+    def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
+        """The counts of the run, and how often each invariant had something to judge."""
+        return {**self._counts, **{("invariants", name): count for name, count in evaluated.items()}}
+
+    def _add(self, group: Group, name: str, times: int = 1) -> None:
+        self._counts[group, name] += times
+
+    def _ended(self, _: int, fact: ResultCame) -> None:
+        if fact.error:
+            self._add("refusals", f"kuafu.{fact.error}")
+            return
+        for part, refusals_in in self._finders:
+            for code in refusals_in(fact.answer):
+                self._add("refusals", f"{part}.{code}")
+
+
+@cache
+def _name_of(message_class: type) -> str:
+    """Name of a class of messages with its subsystem: ``pangu.Heartbeat``, ``oss.ListParts``."""
+    packages = message_class.__module__.removeprefix("feitian_sim.").removeprefix("services.")
+    return f"{packages.partition('.')[0]}.{message_class.__name__}"
+
+
+@dataclass
+class Coverage:
+    """For each item, how often it was exercised (``times``) and in how many seeds (``seeds``)."""
+
+    times: Counter[Item] = field(default_factory=Counter)
+    seeds: Counter[Item] = field(default_factory=Counter)
+
+    def take(self, counts: Mapping[Item, int]) -> None:
+        """Add the counts of one more seed."""
+        self.times.update(counts)
+        self.seeds.update({item: int(count > 0) for item, count in counts.items()})
+
+    def join(self, other: Coverage) -> None:
+        """Add the coverage of another check."""
+        self.times.update(other.times)
+        self.seeds.update(other.seeds)
+
+    def names(self, group: Group) -> list[str]:
+        """The items of a group, in alphabetical order."""
+        return sorted(name for of, name in self.times if of == group)
+
+    def never(self, group: Group) -> list[str]:
+        """The items of a group that no seed exercised."""
+        return [name for name in self.names(group) if not self.times[group, name]]

@@ -1,0 +1,40 @@
+"""Trace of messages: facts about the classes of messages that ports serve, and about what arrives at them.
+
+The endpoints of this file are used only if :class:`MessageCame` has a subscriber, so other runs pay nothing.
+"""
+
+from __future__ import annotations
+
+from feitian_sim.kuafu.call import CallError, Request
+from feitian_sim.kuafu.endpoint import Endpoint
+from feitian_sim.kuafu.facts import MessageCame, MessageDenied, MessageServed, ResultCame
+from feitian_sim.kuafu.guard import Need
+
+
+class MessageTracingEndpoint(Endpoint):
+    """An endpoint that tells what it serves, what its guard admits and denies, and how its calls end."""
+
+    __slots__ = ()
+
+    def _need(self, message_class: type, needs: Need) -> None:
+        self.sim.emit(MessageServed(message_class))
+        super()._need(message_class, needs)
+
+    def _admit(self, request: Request) -> None:
+        self.sim.emit(MessageCame(type(request.message)))
+        super()._admit(request)
+
+    def _deny(self, request: Request, reason: str) -> None:
+        self.sim.emit(MessageDenied(reason))
+        super()._deny(request, reason)
+
+    def returned(self, number: int, message: object, error: CallError | None) -> None:
+        """See :class:`Endpoint`."""
+        if number in self.calls and self.owner.deferred is None:
+            self.sim.emit(ResultCame(message, "" if error is None else error.kind))
+        super().returned(number, message, error)
+
+
+def message_tracing(endpoint_class: type[Endpoint]) -> type[Endpoint]:
+    """A class of endpoints that behave like those of ``endpoint_class`` and trace their messages."""
+    return type(f"MessageTracing{endpoint_class.__name__}", (MessageTracingEndpoint, endpoint_class), {"__slots__": ()})

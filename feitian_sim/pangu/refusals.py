@@ -1,0 +1,15 @@
+"""Refusals among the answers of masters and chunk servers."""
+
+from __future__ import annotations
+
+from feitian_sim.pangu.block_messages import BlocksRefused
+from feitian_sim.pangu.chunk_messages import AppendRefused, PullRefused, WriteRefused
+from feitian_sim.pangu.messages import CloneFailed, Failed
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The code of an answer that refuses a request, or the name of its class if it has no code."""
+    if isinstance(answer, Failed) and answer.code:
+        return (answer.code,)
+    refuses = isinstance(answer, (Failed, WriteRefused, AppendRefused, PullRefused, BlocksRefused, CloneFailed))
+    return (type(answer).__name__,) if refuses else ()
