@@ -41,6 +41,11 @@ class LivenessConfig(StrictModel):
 
     after: Duration = Field(gt=0, description="When the core is healed.")
     core: tuple[str, ...] = Field(min_length=1, description="The machines of the core.")
+    elide: bool = Field(
+        default=False,
+        description="Whether heartbeats that cannot be missed are elided from then on, although the run has had "
+        "faults of single messages; default false.",
+    )
 
 
 class EndEarlyConfig(StrictModel):

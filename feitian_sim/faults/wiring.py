@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 
@@ -14,6 +15,7 @@ from feitian_sim.faults.timing import fixed_strike_ns, lasting_ns, time_in_servi
 from feitian_sim.faults.traces import TraceStrike, read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.kernel import Simulation, Stream
+from feitian_sim.kernel.distributions import Constant
 
 
 def install(
@@ -25,16 +27,19 @@ def install(
     base_dir: Path | None = None,
     duration_ns: int | None = None,
     leaders: Mapping[str, Callable[[], str | None]] | None = None,
+    explicit_until_ns: float = math.inf,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
     ``daemons`` is read again at each strike, so it may grow. ``duration_ns`` is the end of the run: rows of a trace that
     would strike later are counted as dropped. ``leaders`` gives the leader's machine for each role that elects one.
+    ``explicit_until_ns``: faults of single messages prevent elision until this time, if they are all over by then.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
-    if any(fault.strikes_messages for fault in faults):
+    if of_messages := [fault for fault in faults if fault.strikes_messages]:
         context.injector = FaultyMessages(sim)
-        datacenter.network.meddle(context.injector)
+        are_over = all(_is_over(fault, explicit_until_ns) for fault in of_messages)
+        datacenter.network.meddle(context.injector, explicit_until_ns if are_over else math.inf)
     installed: list[InstalledFault] = []
     of_kind: dict[str, int] = {}
     for position, fault in enumerate(faults):
@@ -46,6 +51,19 @@ def install(
     for one in installed:
         one.start(data_dirs, base_dir, duration_ns)
     return installed
+
+
+def _is_over(fault: Fault, time_ns: float) -> bool:
+    """Whether a fault certainly needs no explicit messages after this time. One that names its message never does."""
+    if fault.trigger == "message":
+        return True
+    lasting = fault.lasting
+    return (
+        fault.at is not None
+        and not fault.jitter
+        and isinstance(lasting, Constant)
+        and fault.at + lasting.value <= time_ns
+    )
 
 
 class InstalledFault:

@@ -6,6 +6,7 @@ machines cannot reach each other stand still; messages between them are lost.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import Any, Protocol
@@ -70,6 +71,7 @@ class Network:
         self._flows = FlowEngine(sim, self.links, config.network, config.sharing)
         self.sharing = config.sharing
         self.messenger = MeasuredMessenger(self) if measured else Messenger(self)
+        self._explicit_until_ns = math.inf
         self._flows.accounting = FlowAccounting() if measured else None
         # For each partition in force: whether it cuts messages from one machine to another, both by index.
         self._partitions: dict[int, Callable[[int, int], bool]] = {}
@@ -206,9 +208,9 @@ class Network:
     def impaired(self, source: Station, target: Station) -> bool:
         """Whether messages between the two may be lost, late or slow, in either direction.
 
-        In a run with faults of single messages this is always assumed.
+        While there may be faults of single messages this is always assumed.
         """
-        if self.messenger.injector is not None and source is not target:
+        if self.strikes_messages and source is not target:
             return True
         if not self.links.any_degraded:
             return not self._both_ways(source, target)
@@ -324,10 +326,11 @@ class Network:
     @property
     def strikes_messages(self) -> bool:
         """Whether there may be faults of single messages, so that no message between two machines is elided."""
-        return self.messenger.injector is not None
+        return self.messenger.injector is not None and self.sim.now <= self._explicit_until_ns
 
-    def meddle(self, injector: MessageInjector) -> None:
-        """Install the fault injector for single messages: from now on no message is elided."""
+    def meddle(self, injector: MessageInjector, until_ns: float = math.inf) -> None:
+        """Install the fault injector for single messages: no message is elided from now until ``until_ns``."""
+        self._explicit_until_ns = until_ns
         self.messenger.injector = injector
         self._look()
 

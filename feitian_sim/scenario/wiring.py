@@ -8,6 +8,7 @@ facts listen from before the first fact.
 from __future__ import annotations
 
 import gc
+import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
@@ -169,6 +170,7 @@ class Platform:
             begin()
         #: Every process that a fault can reach.
         self.daemons: Sequence[Daemon] = (*self.context.daemons, *self.kuafu.daemons)
+        liveness = scenario.check.liveness if scenario.check is not None else None
         faults.install(
             self.sim,
             self.datacenter,
@@ -178,6 +180,7 @@ class Platform:
             loaded.base_dir,
             duration_ns=scenario.duration,
             leaders=self.context.leaders,
+            explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
         )
         #: Decides when a checked run may end early; None if it runs to its end.
         self._evidence = evidence(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None

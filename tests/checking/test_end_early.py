@@ -214,3 +214,14 @@ def test_what_does_not_know_better_waits_for_the_bound():
 
     assert not Late().settled(0)
     assert Always().settled(0)
+
+
+@pytest.mark.parametrize(("until", "is_elided"), [("300ms", True), ("2s", False)])
+def test_heartbeats_are_elided_again_once_no_message_can_be_struck(until: str, is_elided: bool):
+    arena = _arena(whole=1)
+    fault = {"kind": "network-duplicate", "at": "0s", "duration": until, "share": 0.1, "target": {"machine": "r0/m0"}}
+    trial = replace(arena.trial(0), faults=(fault,))
+    explicit, elided = (judge(arena, replace(trial, elide=elide)) for elide in (False, True))
+    assert not explicit.failed
+    assert not elided.failed
+    assert elided.events < 0.6 * explicit.events if is_elided else elided.events == explicit.events

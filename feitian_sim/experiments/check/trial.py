@@ -35,6 +35,8 @@ from feitian_sim.workloads.validation import load_names
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
 _STREAM = "check"
+#: Share of the seeds with faults of single messages that send every heartbeat to the end, to find late mistakes in them.
+_EXPLICIT_TO_THE_END = 0.1
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +56,8 @@ class Trial:
     duration: str | None = None
     #: Whether a random draw decides the order of events of one instant.
     ties: bool = False
+    #: Whether heartbeats are elided in the second phase, also after faults of single messages.
+    elide: bool = False
 
 
 class Arena:
@@ -135,6 +139,7 @@ class Arena:
             f"{until_ns // 1000}us",
             core,
             ties=self.check.ties is not False,
+            elide=stream("elide").uniform() >= _EXPLICIT_TO_THE_END,
         )
 
     # Making
@@ -148,7 +153,7 @@ class Arena:
         check = self.check.model_copy(update={"ties": trial.ties})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
-            liveness = LivenessConfig.model_construct(after=after_ns, core=trial.core)
+            liveness = LivenessConfig.model_construct(after=after_ns, core=trial.core, elide=trial.elide)
             check = check.model_copy(update={"liveness": liveness})
         if trial.invariants is not None:
             check = check.model_copy(update={"invariants": trial.invariants})
@@ -179,7 +184,7 @@ class Arena:
         check["profile"] = "none"
         check["ties"] = trial.ties
         if trial.after is not None:
-            check["liveness"] = {"after": trial.after, "core": list(trial.core)}
+            check["liveness"] = {"after": trial.after, "core": list(trial.core), "elide": trial.elide}
         if trial.invariants is not None:
             check["invariants"] = list(trial.invariants)
         head = {"name": name, "question": question, "seed": trial.seed}
