@@ -105,6 +105,10 @@ class Links:
         """Whether a fault has taken a part of its capacity."""
         return self._factor[link] != 1.0
 
+    def factor(self, link: int) -> float:
+        """The share of its capacity that faults have left."""
+        return float(self._factor[link])
+
     def is_degraded(self, link: int) -> bool:
         """Whether it is down, slow, lossy, late or clogged."""
         return link in self._degraded

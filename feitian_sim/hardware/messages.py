@@ -17,7 +17,7 @@ faults of single messages (:mod:`.message_faults`); a run without one never asks
 
 from __future__ import annotations
 
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable
 from heapq import heappop, heappush
 from typing import TYPE_CHECKING, Any
@@ -69,6 +69,10 @@ class _Message:
         return self.pair.target.name, self.deliver, self.args
 
 
+def _nothing(*_: object) -> None:
+    """The delivery of a message that another has replaced."""
+
+
 class _Outlet:
     """The queue before a sender's card: until when the card is busy."""
 
@@ -99,6 +103,10 @@ class _Inlet:
                 through_ns = taken_ns = (free_ns if free_ns > taken_ns else taken_ns) + message.take_ns
             message.through_ns = through_ns + message.tail_ns
         self._free_ns, self._taken_ns = free_ns, taken_ns
+
+    def clear(self, now_ns: int) -> None:
+        """Empty both queues, whose messages will arrive anew."""
+        self._free_ns, self._taken_ns = min(self._free_ns, now_ns), min(self._taken_ns, now_ns)
 
 
 class _Pair:
@@ -146,6 +154,7 @@ class Messenger:
         self._jitter_ns = network.latency.jitter
         self._shared = network.shared
         self._outlets: defaultdict[int, _Outlet] = defaultdict(_Outlet)
+        self._outlet_at: dict[int, _Outlet] = {}
         self._inlets: defaultdict[int, _Inlet] = defaultdict(_Inlet)
         self._pairs: defaultdict[Station, dict[Station, _Pair]] = defaultdict(dict)
         self._losses: dict[tuple[int, int], Stream] = {}
@@ -154,6 +163,8 @@ class Messenger:
         self._next_number = 0
         # Messages held before clogged links: when each would have arrived, the message and its path.
         self._held: list[tuple[int, _Message, tuple[int, ...]]] = []
+        # Messages over a slow card that may not be through yet: when each has left and arrives, the message, its path.
+        self._slowed: deque[tuple[int, int, _Message, tuple[int, ...]]] = deque()
         #: The fault injector for single messages, in a run whose scenario has such faults.
         self.injector: MessageInjector | None = None
         self._witness = MessageWitness(self._sim) if self._sim.facts.wants(MessageLeft) else None
@@ -244,7 +255,7 @@ class Messenger:
         source, target = pair.source, pair.target
         path = self._path(pair)
         lost = not self._network.reachable(source, target) or self._lost(source, target, path) or fate.lost
-        outlet = pair.outlet
+        outlet = self._outlet_at[path[0]] = pair.outlet
         leaves_ns, out_card_ns = self._sim.now + lead_ns, self._card_ns(path[0], size_bytes)
         begins_ns = max(outlet.free_ns, leaves_ns)
         sender, receiver = self._shared.get(path[0]), self._shared.get(path[-1])
@@ -254,7 +265,9 @@ class Messenger:
         way_ns = pair.way_ns + self._added_ns(path, size_bytes) + fate.delay_ns
         there_ns = out_ns + way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if lost:
-            if on_loss is not None:
+            if on_loss is not None and self._network.links.is_slow(path[0]):
+                self._post(there_ns, path, _Message(pair, 0, 0, 0, 0, on_loss, args, on_loss), out_ns)
+            elif on_loss is not None:
                 self._sim.call_later(there_ns - self._sim.now, on_loss, *args)
             return
         card_ns = self._card_ns(path[-1], size_bytes)
@@ -262,21 +275,27 @@ class Messenger:
             there_ns += receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, card_ns)
         if fate.corrupt:
             drop = (pair, "checksum", on_loss, args)
-            self._post(there_ns, path, _Message(pair, card_ns, 0, 0, 0, self._drop, drop, self._lose_damaged))
+            self._post(there_ns, path, _Message(pair, card_ns, 0, 0, 0, self._drop, drop, self._lose_damaged), out_ns)
             return
-        self._post(there_ns, path, _Message(pair, card_ns, take_ns, tail_ns, 0, deliver, args, on_loss))
+        self._post(there_ns, path, _Message(pair, card_ns, take_ns, tail_ns, 0, deliver, args, on_loss), out_ns)
         for after_ns in fate.copies_ns:
             if on_copy is not None:
                 copy = _Message(pair, card_ns, take_ns, tail_ns, 0, on_copy, args, None)
             else:
                 copy = _Message(pair, card_ns, 0, 0, 0, self._drop, (pair, "sequence", None, ()), None)
-            self._post(there_ns + after_ns, path, copy)
+            self._post(there_ns + after_ns, path, copy, out_ns)
 
-    def _post(self, there_ns: int, path: tuple[int, ...], message: _Message) -> None:
-        """Let a message arrive, or hold it before a clogged link."""
-        if self._network.links.is_clogged(path):
+    def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0) -> None:
+        """Let a message arrive, or hold it before a clogged link. ``out_ns``: when it has left the sender's card."""
+        links = self._network.links
+        if links.is_clogged(path):
             self._held.append((there_ns, message, path))
             return
+        if links.is_slow(path[0]) or links.is_slow(path[-1]):
+            slowed = self._slowed
+            while slowed and _UNSERVED < slowed[0][2].through_ns <= self._sim.now:
+                slowed.popleft()
+            slowed.append((out_ns, there_ns, message, path))
         message.due_ns = there_ns + message.card_ns + message.take_ns + message.tail_ns
         self._next_number += 1
         heappush(message.pair.inlet.coming, (there_ns, self._next_number, message))
@@ -287,6 +306,31 @@ class Messenger:
         held, self._held = self._held, []
         for there_ns, message, path in held:
             self._post(max(there_ns, self._sim.now), path, message)
+
+    def speed_up(self, link: int, ratio: float) -> None:
+        """A link has become faster: the messages that wait for its card take ``ratio`` of their remaining time."""
+        now_ns = self._sim.now
+        slowed, self._slowed = self._slowed, deque()
+        for out_ns, there_ns, old, path in slowed:
+            pair = old.pair
+            if _UNSERVED < old.through_ns <= now_ns:
+                continue
+            card_ns, gain_ns = old.card_ns, 0
+            if path[0] == link and out_ns > now_ns:
+                gain_ns = int((out_ns - now_ns) * (1.0 - ratio))
+            elif path[-1] == link:
+                card_ns = int(card_ns * ratio)
+                pair.inlet.clear(now_ns)
+            else:
+                self._slowed.append((out_ns, there_ns, old, path))
+                continue
+            new = _Message(pair, card_ns, old.take_ns, old.tail_ns, 0, old.deliver, old.args, old.on_loss)
+            # The event of the old message cannot be taken back: it does nothing, and takes no time of the card.
+            old.deliver, old.on_loss, old.card_ns, old.take_ns = _nothing, None, 0, 0
+            self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns - gain_ns)
+        outlet = self._outlet_at.get(link)
+        if outlet is not None and outlet.free_ns > now_ns:
+            outlet.free_ns -= int((outlet.free_ns - now_ns) * (1.0 - ratio))
 
     def _drop(self, pair: _Pair, why: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
         """The receiver's system drops a frame; for the sender, it is lost on the way."""

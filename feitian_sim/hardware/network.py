@@ -245,7 +245,10 @@ class Network:
     ) -> None:
         """Set the state of both directions of ``r3/m12/nic``, ``r3/uplink``. Raises :class:`NoSuchLink`."""
         for link in self._named(self.topology.pairs, "link", name):
+            before = self.links.factor(link)
             self.links.set_state(link, up=up, factor=capacity_factor, loss=loss, delay_ns=delay_ns)
+            if 0.0 < before < capacity_factor:
+                self.messenger.speed_up(link, before / capacity_factor)
             self.sim.begins(f"{self.links.names[link]} is cut")
         self._tell()
 
