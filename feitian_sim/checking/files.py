@@ -6,6 +6,7 @@ the state of the masters.
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any, ClassVar
 
 from feitian_sim.checking.blocks import BlocksAreAsWritten
@@ -93,6 +94,12 @@ class ReplicasComeBack(Invariant):
         self._bound_ns = config.converge
         self._core = frozenset(config.liveness.core)
         self._closed_ns: dict[int, int] = {}
+        self._damaged: Counter[int] = Counter()
+
+    @on("hardware.disk_damaged")
+    def _damage(self, now_ns: int, fact: Any) -> None:
+        if fact.what.startswith("chunk"):
+            self._damaged.update(int(word) for word in fact.what.split() if word.isdigit())
 
     @on("pangu.chunk_closed")
     def _closed(self, now_ns: int, fact: Any) -> None:
@@ -106,6 +113,9 @@ class ReplicasComeBack(Invariant):
         holders = fact.holders.split()
         if holders and not fact.promised and self._core.isdisjoint(holders):
             # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
+            return
+        if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
+            # Damage is beyond the budget, and the core has no good copy to repair from. PG1 judges whether one is left.
             return
         if len(holders) < min(self._wanted, fact.living_servers):
             where = " ".join(holders) or "no server"
