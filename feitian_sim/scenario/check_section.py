@@ -6,10 +6,11 @@ from collections.abc import Iterator
 from difflib import get_close_matches
 
 from feitian_sim.checking.catalogue import known_ids
+from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import Problem
-from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, roles
+from feitian_sim.scenario.roles import LOG_ROLES, roles
 from feitian_sim.workloads.validation import load_names
 
 
@@ -37,23 +38,29 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
             ("check", "converge"), "faults_until and converge together must leave time before the end to judge: duration"
         )
     hosted = roles(scenario)
-    for role in (NUWA_ROLE, MASTER_ROLE):
-        members = len(hosted.get(role, ()))
-        down, most = check.budget.down_of(members), (members - 1) // 2
-        if members and down > most:
-            yield draft.problem(
-                ("check", "budget", "servers_down"),
-                f"{down} of {members} members of {role} cannot be survived: at most {most}",
-            )
-        elif members and down + check.budget.disks_lost > most:
-            # A member that has lost its disk no longer votes.
-            yield draft.problem(
-                ("check", "budget", "disks_lost"),
-                f"{check.budget.disks_lost} lost disks beside {down} servers_down of {members} "
-                f"members of {role} cannot be survived: at most {most} in all",
-            )
+    # The smallest group survives least, so what is right for it is right for all.
+    for members, role in sorted((len(hosted[role]), role) for role in LOG_ROLES if role in hosted):
+        if text := _no_majority(check.budget, role, members):
+            key = "servers_down" if check.budget.down_of(members) > (members - 1) // 2 else "disks_lost"
+            yield draft.problem(("check", "budget", key), text)
+            break
     if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
         yield draft.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {scenario.pangu.replicas}")
+
+
+def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
+    """Why the budget leaves no majority of a group, with the remedies; empty when it leaves one."""
+    down, lost, most = budget.down_of(members), budget.disks_lost, (members - 1) // 2
+    # A member that has lost its disk no longer votes.
+    if down + lost <= most:
+        return ""
+    default = " (the default)" if budget.servers_down is None else ""
+    right_lost = min(lost, most)
+    return (
+        f"servers_down {down}{default} + disks_lost {lost} = {down + lost} of {members} members of {role} cannot be "
+        f"survived: a majority is {members // 2 + 1}, so the sum may be at most {most}; say servers_down: "
+        f"{most - right_lost}, disks_lost: {right_lost}, or give {role} {2 * (down + lost) + 1} members"
+    )
 
 
 def _unknown(what: str, found: str, names: tuple[str, ...]) -> str:

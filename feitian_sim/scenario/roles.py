@@ -13,6 +13,8 @@ from feitian_sim.scenario.model import Scenario
 MASTER_ROLE = "pangu.master"
 NUWA_ROLE = "nuwa.server"
 PROXY_ROLE = "kuafu.proxy"
+#: Roles whose processes are the members of a replicated log.
+LOG_ROLES = (NUWA_ROLE, MASTER_ROLE, "dayu.master")
 
 
 def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:

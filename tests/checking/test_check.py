@@ -129,7 +129,7 @@ def test_a_seed_gives_the_same_elsewhere():
         (["--profile", "swarn"], "there is no profile 'swarn'"),
         (["--seeds", "0"], "--seeds"),
         (["--set", "check.budget.servers_down=4"], "4 of 5 members of nuwa.server cannot be survived"),
-        (["--set", "check.budget.disks_lost=1"], "1 lost disks beside 2 servers_down of 5 members of nuwa.server cannot"),
+        (["--set", "check.budget.disks_lost=1"], "servers_down 2 + disks_lost 1 = 3 of 5 members of nuwa.server cannot"),
         (["--set", "check.profile=swarn"], "did you mean swarm?"),
         (["--set", "check.invariants=[NW99]"], "there is no invariant 'NW99'"),
     ],
