@@ -25,7 +25,15 @@ class BudgetConfig(StrictModel):
     disks_lost: int = Field(
         default=0,
         ge=0,
-        description="Disks that are lost with all on them, over the whole run, beside servers_down (count); default 0.",
+        description="Machines whose disks are lost with all on them, over the whole run, beside servers_down (count); "
+        "default 0.",
+    )
+    lost_instead: float = Field(
+        default=0.0,
+        ge=0,
+        le=1,
+        description="Share of seeds in which one or more of servers_down lose their disks instead of being down; "
+        "default 0.",
     )
     replicas: int = Field(
         default=3, ge=1, description="Copies that each chunk has again in the end (count); default 3, as pangu.replicas."

@@ -30,6 +30,9 @@ class FaultTargets:
     drift_ppm: int = 0
     #: The election timeout of the groups, in milliseconds.
     patience_ms: float = 150.0
+    switches: tuple[str, ...] = ()
+    #: The main memory of the largest server.
+    memory_bytes: int = 0
 
     @property
     def restartable(self) -> tuple[str, ...]:
@@ -71,6 +74,16 @@ class FaultSampler:
         left_us = self._until_ns // _US - at_us
         lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
+
+    @property
+    def until(self) -> str:
+        """The end of the phase."""
+        return f"{self._until_ns // _US}us"
+
+    def message_number(self) -> int:
+        """The number of a message between two machines, up to about as many as busy members exchange in the phase."""
+        timeouts = self._until_ns / 1_000_000 / self.targets.patience_ms
+        return int(self.between(1, 2 + 5 * timeouts)) - 1
 
     def left(self, when: Line) -> str:
         """The rest of the phase after a fault with the times ``when`` has ended; a microsecond at least."""

@@ -85,9 +85,11 @@ class FaultyMessages:
         self._holds = Holds()
         self._named: dict[tuple[str, str, int], list[Effect]] = {}
 
-    def name(self, source: str, target: str, number: int, effect: Effect) -> None:
-        """Strike one message when it leaves."""
-        self._named.setdefault((source, target, number), []).append(effect)
+    def name(self, source: str, target: str, number: int, effect: Effect) -> Callable[[], None]:
+        """Strike one message when it leaves; call the result to spare it if it has not left yet."""
+        effects = self._named.setdefault((source, target, number), [])
+        effects.append(effect)
+        return lambda: effects.remove(effect)
 
     def begin(self, strike: Strike, links: Sequence[int]) -> Callable[[], None]:
         """Strike messages over these links from now on; call the result to end it.

@@ -18,7 +18,7 @@ from feitian_sim.faults.targets import unknown
 from feitian_sim.faults.timing import Streams
 from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
 
-_TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "until", "start", "jitter")
+_TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "start", "jitter")
 _NAMED = (
     "Whether all messages of the run are explicit and numbered, elided heartbeats too, so that each that is "
     "struck can be named (network-message); default false. So it is wherever another fault strikes single messages."
@@ -188,7 +188,7 @@ class NetworkCorrupt(MessageFault):
 
 class NetworkMessage(Fault):
     """One single message is lost, delayed, duplicated or corrupted. The shrinker writes this fault when it has found
-    which of many messages mattered."""
+    which of many messages mattered. With ``until``, a message that leaves later than that is not struck."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["network-message"]
@@ -235,4 +235,6 @@ class NetworkMessage(Fault):
         """Wait for the message, and strike it when it leaves."""
         assert context.injector is not None, "a message is named in a run in which none is numbered"
         effect = Effect(context.striking, self.effect, self.delay or 0)
-        context.injector.name(self.source, self.target, self.number, effect)
+        forget = context.injector.name(self.source, self.target, self.number, effect)
+        if self.until is not None:
+            context.sim.call_at(self.until, forget)

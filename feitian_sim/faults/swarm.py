@@ -18,10 +18,12 @@ from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_asked, forgetful
 from feitian_sim.kernel import Stream
+from feitian_sim.kernel.random_streams import stream_key
 
 _MS = 1_000_000
 _US = 1_000
 _CHUNK_SERVERS = "pangu.chunkserver"
+_TUBOS = "fuxi.tubo"
 
 
 def _kill(draw: FaultSampler) -> Line:
@@ -222,8 +224,71 @@ def _rolling(draw: FaultSampler) -> Line:
 
 def _rot(draw: FaultSampler) -> Line:
     kind = draw.of(("disk-bitrot", "disk-sector-error"))
-    machine = draw.of(draw.targets.roles[_CHUNK_SERVERS])
-    return {"kind": kind, "at": draw.when(10)["at"], "target": {"machine": machine, "mode": "one"}}
+    target = _disk_of_chunks(draw)
+    return {"kind": kind, "at": draw.when(10)["at"], "target": target}
+
+
+def _disk_of_chunks(draw: FaultSampler) -> Line:
+    return {"machine": draw.of(draw.targets.roles[_CHUNK_SERVERS]), "mode": "one"}
+
+
+def _astray(draw: FaultSampler) -> Line:
+    line: Line = {"kind": "disk-misdirect"} if draw.chance(0.6) else {"kind": "disk-lost-write", "of": "chunk"}
+    return {**line, "at": draw.when(10)["at"], "target": _disk_of_chunks(draw)}
+
+
+def _stale(draw: FaultSampler) -> Line:
+    return {"kind": "disk-stale-read", **draw.when(2000, 100), "target": _disk_of_chunks(draw)}
+
+
+def _full(draw: FaultSampler) -> Line:
+    target = _disk_of_chunks(draw) if _CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
+    return {"kind": "disk-full", **draw.when(2000, 50), "free": draw.of(("0B", "0B", "64KiB", "2MiB")), "target": target}
+
+
+def _narrow(draw: FaultSampler) -> Line:
+    factor = round(draw.between(0.0001, 0.3), 5)
+    return {"kind": "network-bandwidth", **draw.when(2000, 50), "factor": factor, "target": draw.cards()}
+
+
+def _one_message(draw: FaultSampler) -> Line:
+    one = draw.machine()
+    # Mostly between two members of a group, which have most to say to each other.
+    fellows = [
+        name for role in draw.targets.groups if one in draw.targets.roles[role] for name in draw.targets.roles[role]
+    ]
+    others = fellows if len(set(fellows)) > 1 and draw.chance(0.6) else (*draw.targets.servers, *draw.targets.clients)
+    other = draw.of([name for name in others if name != one])
+    source, target = (one, other) if draw.chance(0.5) else (other, one)
+    line: Line = {"kind": "network-message", "source": source, "target": target, "number": draw.message_number()}
+    line |= {"effect": draw.of(("lose", "delay", "duplicate", "corrupt")), "until": draw.until}
+    if line["effect"] in ("delay", "duplicate"):
+        line["delay"] = f"{int(draw.between(1, 300) * 1000)}us"
+    return line
+
+
+def _switch(draw: FaultSampler) -> Line:
+    return {"kind": "switch-loss", **draw.when(1500, 20), "target": {"switch": draw.of(draw.targets.switches)}}
+
+
+def _dark_rack(draw: FaultSampler) -> Line:
+    return {"kind": "rack-power-loss", **draw.when(1500), "target": {"rack": rack_of(draw.machine())}}
+
+
+def _no_launch(draw: FaultSampler) -> Line:
+    target: Line = {"role": _TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
+    return {"kind": "process-launch-fail", **draw.when(2000, 100), "target": target}
+
+
+def _leak(draw: FaultSampler) -> Line:
+    when = draw.when(2000, 50)
+    # So fast that the memory is full up to four times while it lasts, or only half.
+    bytes_per_s = draw.targets.memory_bytes * draw.between(0.5, 4) * 1e6 / int(when["duration"].removesuffix("us"))
+    return {"kind": "memory-leak", **when, "leaks": f"{int(bytes_per_s / 1e6) + 1}MB/s", "target": draw.process()}
+
+
+def _runaway(draw: FaultSampler) -> Line:
+    return {"kind": "process-runaway", **draw.when(2000, 50), "cores": draw.of((1, 4, 256)), "target": draw.process()}
 
 
 #: Each family with the function that draws one strike. The names are also those of random streams.
@@ -255,6 +320,16 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line]] = MappingProxyType(
         "brownout": _brownout,
         "rolling": _rolling,
         "rot": _rot,
+        "astray": _astray,
+        "stale": _stale,
+        "full": _full,
+        "narrow": _narrow,
+        "one-message": _one_message,
+        "switch": _switch,
+        "dark-rack": _dark_rack,
+        "no-launch": _no_launch,
+        "leak": _leak,
+        "runaway": _runaway,
         "chairs": chairs,
         "crash-when-asked": crash_when_asked,
         "alone": alone,
@@ -265,9 +340,13 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line]] = MappingProxyType(
 #: Families that aim at groups that elect leaders. The swarm leaves them out: it strikes such groups often by chance.
 _AIMED = ("chairs", "crash-when-asked", "alone", "bridge", "forgetful")
 #: Families that need disks.
-_ON_DISKS = ("slow-disk", "torn", "io", "rot")
-#: Families that strike replicas of chunks.
-_ON_CHUNKS = ("rot",)
+_ON_DISKS = ("slow-disk", "torn", "io", "rot", "astray", "stale", "full")
+#: Families that need a role.
+_ON_ROLE = MappingProxyType(
+    {"rot": _CHUNK_SERVERS, "astray": _CHUNK_SERVERS, "stale": _CHUNK_SERVERS, "no-launch": _TUBOS}
+)
+#: Families that are on less often: their effects are close to those of other families.
+_RARE = ("astray", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak", "runaway")
 _PROCESSES = ("kill", "crash", "pause", "crash-at", "torn")
 _NETWORK = (
     "partition", "loss", "delay", "link", "jitter", "copies", "overtaking", "flips", "clog", "flap", "reset",
@@ -278,6 +357,10 @@ _DISKS = ("slow-disk", "torn", "io", "crash", "crash-at", "rot")
 
 #: Share of a swarm's seeds that are crash-heavy: the hardest bugs need several crashes in a row.
 _CRASHING = 0.3
+#: Strikes of a family among which each of its kinds is found: the rarest, one in eight, is missed once in 10^11 times.
+_SAMPLES = 200
+#: Faults that lose the data of a member's disks and leave its machine running.
+_DISK_LOSSES = ("disk-wiped", "disk-lost-write", "disk-fail")
 
 
 @dataclass(frozen=True, slots=True)
@@ -290,11 +373,11 @@ class Profile:
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(
     {
-        "swarm": Profile(dict.fromkeys((one for one in FAMILIES if one not in _AIMED), 0.22), 3),
-        "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95), 8),
-        "network": Profile(dict.fromkeys(_NETWORK, 0.4), 4),
-        "disks": Profile(dict.fromkeys(_DISKS, 0.7), 4),
-        "gray": Profile(dict.fromkeys(_GRAY, 0.7), 4),
+        "swarm": Profile({one: 0.1 if one in _RARE else 0.22 for one in FAMILIES if one not in _AIMED}, 3),
+        "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05}, 8),
+        "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch"), 0.15), 4),
+        "disks": Profile(dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("astray", "stale", "full"), 0.3), 4),
+        "gray": Profile(dict.fromkeys(_GRAY, 0.7) | dict.fromkeys(("narrow", "no-launch", "leak", "runaway"), 0.25), 4),
         "clocks": Profile({"clock": 1.0, "partition": 0.6, "kill": 0.3, "pause": 0.3, "delay": 0.3}, 4),
         "operator": Profile({"kill": 1.0, "rolling": 0.9, "storm": 0.3}, 6),
         "duels": Profile(
@@ -304,6 +387,40 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
         "none": Profile({}, 0),
     }
 )
+
+
+def _can_strike(family: str, targets: FaultTargets) -> bool:
+    """Whether the cluster has what the family strikes."""
+    if family in _ON_DISKS and not targets.has_disks:
+        return False
+    if family in _ON_ROLE:
+        return _ON_ROLE[family] in targets.roles
+    if family == "one-message":
+        return len(targets.servers) + len(targets.clients) > 1
+    if family == "switch":
+        return bool(targets.switches)
+    return family not in _AIMED or bool(targets.groups)
+
+
+def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
+    """The kinds of faults that :func:`draw_faults` can draw; they are found by drawing many strikes of each family."""
+    families = {*PROFILES[profile].on, *(PROFILES["crash-heavy"].on if profile == "swarm" else ())}
+    return {
+        strike(draw)["kind"]
+        for family, strike in FAMILIES.items()
+        if family in families and _can_strike(family, targets)
+        for draw in [FaultSampler(Stream(stream_key(0, 0, "kinds", family, "")), targets, until_ns)] * _SAMPLES
+    }
+
+
+def kinds_of_budget(targets: FaultTargets, down_of: Callable[[int], int], disks_lost: int) -> set[str]:
+    """The kinds of faults that :func:`draw_losses` and :func:`draw_core` can draw."""
+    kinds: set[str] = set()
+    if disks_lost and targets.has_disks:
+        kinds |= {"machine-loss", *_DISK_LOSSES} if targets.groups else {"machine-loss", "disk-fail"}
+    if any(_most_down(len(targets.roles[role]), down_of) for role in targets.groups):
+        kinds |= {"machine-crash", "network-partition", "network-flap"}
+    return kinds
 
 
 def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Stream], until_ns: int) -> list[Line]:
@@ -316,11 +433,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         chosen = PROFILES["crash-heavy"]
     for family, strike in FAMILIES.items():
         likely = chosen.on.get(family, 0.0)
-        if not likely or (family in _ON_DISKS and not targets.has_disks):
-            continue
-        if family in _ON_CHUNKS and _CHUNK_SERVERS not in targets.roles:
-            continue
-        if family in _AIMED and not targets.groups:
+        if not likely or not _can_strike(family, targets):
             continue
         draw = FaultSampler(stream(family), targets, until_ns, haste)
         if not draw.chance(likely):
@@ -347,20 +460,27 @@ def _broken_for_good(stream: Stream, machine: str, after_ns: int, patience_ns: i
 
 
 def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost: int) -> list[Line]:
-    """Faults that lose the data of disks: in each group at most ``disks_lost``, which the platform must survive."""
+    """Faults that lose the data of disks, on at most ``disks_lost`` machines, which the platform must survive.
+
+    A lost machine is replaced by an empty one within the phase. A failed disk is replaced then, or never.
+    """
+    draw = FaultSampler(stream, targets, until_ns)
+    members = {one for role in targets.groups for one in targets.roles[role]}
     lines: list[Line] = []
-    for role in targets.groups:
-        if not disks_lost or stream.uniform() < 0.5:
-            continue
-        members = targets.roles[role]
-        for place in stream.permutation(len(members)).tolist()[: min(disks_lost, 1 + stream.integer(disks_lost))]:
-            kind = ("disk-wiped", "disk-lost-write", "disk-fail")[stream.integer(3)]
-            at = f"{int(stream.uniform() * until_ns * 0.8) // _US}us"
-            line: Line = {"kind": kind, "at": at, "target": {"machine": members[place], "mode": "all"}}
-            if kind == "disk-lost-write":
-                line["of"] = "journal"
-            lines.append(line)
+    for machine in dict.fromkeys(draw.machine() for _ in range(disks_lost) if draw.chance(0.9)):
+        kind, when = draw.of(("machine-loss", *(_DISK_LOSSES if machine in members else ("disk-fail",)))), draw.when(1500)
+        line: Line = {"kind": kind, "at": when["at"], "target": {"machine": machine, "mode": "all"}}
+        if kind == "machine-loss" or (kind == "disk-fail" and draw.chance(0.5)):
+            line["replace_after"] = when["duration"]
+        lines.append(line | {"of": "journal"} if kind == "disk-lost-write" else line)
+        if kind in ("disk-wiped", "disk-lost-write") and draw.chance(0.7):
+            # Such a loss shows only after a restart.
+            lines.append({"kind": "machine-crash", **when, "target": {"machine": machine}})
     return lines
+
+
+def _most_down(members: int, down_of: Callable[[int], int]) -> int:
+    return min(down_of(members), (members - 1) // 2)
 
 
 def draw_core(
@@ -379,7 +499,7 @@ def draw_core(
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]
-        most = min(down_of(len(members)), (len(members) - 1) // 2) - sum(one in outside for one in members)
+        most = _most_down(len(members), down_of) - sum(one in outside for one in members)
         count = stream.integer(max(0, most) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
             outside[members[place]] = None

@@ -39,7 +39,7 @@ check:
   converge: 3100ms
   end_early: {quiet: 450ms, whole: 0.05}
   sometimes: {locks: 0.3, after: 0.2}
-  budget: {servers_down: 2, disks_lost: 0}
+  budget: {servers_down: 2, disks_lost: 0, lost_instead: 0.2}
   knobs:
     nuwa.log.snapshot_every: [4, 12, 10000]
     nuwa.log.window: [1, 4, 16]

@@ -55,4 +55,4 @@ check:
   profile: swarm
   faults_until: 4s
   converge: 6s
-  budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+  budget: {servers_down: 1, disks_lost: 0, lost_instead: 0.25, replicas: 3}

@@ -59,5 +59,5 @@ check:
   profile: swarm
   faults_until: 20s
   converge: 15s
-  budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+  budget: {servers_down: 1, disks_lost: 0, lost_instead: 0.25, replicas: 3}
   sometimes: {locks: 0.6}

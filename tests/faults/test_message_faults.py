@@ -292,3 +292,34 @@ def test_a_machine_that_is_not_there_is_refused_with_the_nearest() -> None:
 def test_a_jitter_of_a_time_is_written_out_and_read_again() -> None:
     fault = FAULT.validate_python(strike("delay", delay="1ms", delay_jitter="4ms"))
     assert FAULT.validate_python(fault.model_dump(mode="json", exclude_none=True)) == fault
+
+
+def test_a_named_message_that_leaves_after_until_is_spared() -> None:
+    for until, struck in (("1ms", 0), ("1s", 1)):
+        bench = MessageBench({"kind": "network-message", "source": "r0/m0", "target": "r1/m0", "number": 9,
+                              "effect": "lose", "until": until})  # fmt: skip
+        bench.talk(50)
+        bench.run(2)
+        assert len(bench.deviations) == struck
+
+
+@pytest.mark.parametrize("card", ["r0/m0", "r1/m0"])
+def test_the_queue_of_a_slow_card_empties_at_full_speed_when_the_fault_ends(card: str) -> None:
+    """Ten messages of 1000 bytes take a second each at 8 kbit/s, and together 8 us at 10 Gbit/s."""
+    bench = MessageBench()
+    source, target = (bench.datacenter.machine(name) for name in ("r0/m0", "r1/m0"))
+    nominal = bench.network.links.nominal_bytes_per_s(bench.network.topology.route(source.index, target.index)[0])
+    bench.network.set_link(f"{card}/nic", capacity_factor=1000 / nominal)
+    got: list[tuple[int, int]] = []
+
+    def send(number: int) -> None:
+        bench.network.messenger.send(source, target, 1000, None, lambda: got.append((number, bench.sim.now)), ())
+
+    for number in range(10):
+        bench.sim.call_at(number * MILLISECOND, send, number)
+    bench.sim.call_at(2500 * MILLISECOND, bench.network.set_link, f"{card}/nic")
+    bench.sim.call_at(2600 * MILLISECOND, send, 10)
+    bench.run(20)
+    assert sorted((number, at_ns // MILLISECOND) for number, at_ns in got) == list(
+        enumerate([1000, 2000, *[2500] * 8, 2600])
+    )

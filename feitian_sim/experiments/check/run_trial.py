@@ -63,7 +63,7 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
     began_s = process_time()
     platform: Platform | None = None
     wrong: dict[str, Any] = {}
-    tally = Tally(arena.loaded.scenario, ()) if coverage else None
+    tally = Tally(arena.loaded.scenario, arena.fault_kinds) if coverage else None
     try:
         platform = Platform(arena.scenario(trial), 0, tables=False, subscribe=tally.subscribe if tally else None)
         if recorder is not None:

@@ -10,23 +10,24 @@ from __future__ import annotations
 import copy
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
+from functools import cached_property
 from typing import Any
 
 from pydantic import BaseModel, TypeAdapter
 
-from feitian_sim.checking.config import CheckConfig, LivenessConfig
+from feitian_sim.checking.config import BudgetConfig, CheckConfig, LivenessConfig
 from feitian_sim.dayu.ports import MASTER_ROLE as DAYU_MASTER_ROLE
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault_sampler import FaultTargets
-from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses
+from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.ports import MASTER_ROLE as FUXI_MASTER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.scenario import Loaded, Scenario, load
-from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, roles
+from feitian_sim.scenario.roles import LOG_ROLES, MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, roles
 from feitian_sim.services.ace.ports import CONTROL_ROLE
 from feitian_sim.services.ecs.ports import MASTER_ROLE as ECS_MASTER_ROLE
 from feitian_sim.shennong.ports import SERVICE_ROLES
@@ -58,6 +59,8 @@ class Trial:
     ties: bool = False
     #: Whether heartbeats are elided in the second phase, also after faults of single messages.
     elide: bool = False
+    #: How many of the budget's servers lose their disks instead of being down.
+    lost_instead: int = 0
 
 
 class Arena:
@@ -91,11 +94,20 @@ class Arena:
         if not hosted[PROXY_ROLE]:
             del hosted[PROXY_ROLE]
         self._clients = tuple(one for one in where.machines if one not in where.servers)
-        drift_ppm = _drift_ppm(loaded.scenario)
-        patience_ms = _patience_ms(loaded.scenario)
         self.ground = FaultTargets(
-            where.servers, hosted, groups, bool(where.disks), self._clients, crowds, drift_ppm, patience_ms
+            where.servers,
+            hosted,
+            groups,
+            bool(where.disks),
+            self._clients,
+            crowds,
+            _drift_ppm(loaded.scenario),
+            _patience_ms(loaded.scenario),
+            where.switches,
+            max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
         )
+        #: Members that may be down in every replicated log.
+        self._down = min((check.budget.down_of(len(hosted[role])) for role in LOG_ROLES if role in hosted), default=0)
         self._knobs = {
             key: [(value, _parsed(loaded, key, value)) for value in values] for key, values in check.knobs.items()
         }
@@ -106,19 +118,44 @@ class Arena:
 
     # Drawing
 
+    @cached_property
+    def fault_kinds(self) -> tuple[str, ...]:
+        """The kinds of faults that this profile and budget can draw on this cluster, in alphabetical order."""
+        if self.profile == "none":
+            return ()
+        kinds = kinds_of_faults(self.profile, self.ground, self.check.faults_until)
+        for budget in map(self._budget, self._trades):
+            kinds |= kinds_of_budget(self.ground, budget.down_of, budget.disks_lost)
+        return tuple(sorted(kinds))
+
+    @property
+    def _trades(self) -> range:
+        """The possible numbers of servers that lose their disks instead of being down."""
+        share = self.check.budget.lost_instead if self.ground.has_disks and self._down and self.profile != "none" else 0
+        return range(1 if share == 1 else 0, self._down + 1 if share else 1)
+
+    def _budget(self, lost_instead: int) -> BudgetConfig:
+        """The budget of a seed in which so many servers lose their disks instead of being down."""
+        budget = self.check.budget
+        traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
+        return budget.model_copy(update=traded) if lost_instead else budget
+
     def trial(self, seed: int) -> Trial:
         """Draw the trial of this seed."""
 
         def stream(purpose: str) -> Stream:
             return Stream(stream_key(seed, 0, _STREAM, self.profile, purpose))
 
-        until_ns = self.check.faults_until
+        until_ns, lost_instead = self.check.faults_until, 0
+        if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.lost_instead:
+            lost_instead = 1 + trade.integer(self._down)
+        budget = self._budget(lost_instead)
         faults = draw_faults(self.profile, self.ground, stream, until_ns)
-        lost = self.check.budget.disks_lost if self.profile != "none" else 0
+        lost = budget.disks_lost if self.profile != "none" else 0
         if lost and self.ground.has_disks:
             faults += draw_losses(self.ground, stream("losses"), until_ns, lost)
         outside, core = draw_core(
-            self.ground, stream("core"), until_ns, self.check.budget.down_of, self._clients, self.check.converge
+            self.ground, stream("core"), until_ns, budget.down_of, self._clients, self.check.converge
         )
         if self.profile == "none":
             outside, core = [], (*self.ground.servers, *self._clients)
@@ -140,6 +177,7 @@ class Arena:
             core,
             ties=self.check.ties is not False,
             elide=stream("elide").uniform() >= _EXPLICIT_TO_THE_END,
+            lost_instead=lost_instead,
         )
 
     # Making
@@ -150,7 +188,7 @@ class Arena:
         for key, value in trial.knobs:
             parsed = next(known for text, known in self._knobs[key] if text == value)
             scenario = _with(scenario, key.split("."), parsed)
-        check = self.check.model_copy(update={"ties": trial.ties})
+        check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
             liveness = LivenessConfig.model_construct(after=after_ns, core=trial.core, elide=trial.elide)
@@ -183,6 +221,8 @@ class Arena:
         # All faults are written down: a replay draws none and needs no time for more.
         check["profile"] = "none"
         check["ties"] = trial.ties
+        if trial.lost_instead:
+            check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"lost_instead"})
         if trial.after is not None:
             check["liveness"] = {"after": trial.after, "core": list(trial.core), "elide": trial.elide}
         if trial.invariants is not None:
