@@ -315,14 +315,6 @@ class SealChunk:
 
 
 @record
-class AbandonChunk:
-    """Client to master: nothing in this chunk was acknowledged; take it out of the file. Answered by Done."""
-
-    path: str
-    chunk: int
-
-
-@record
 class BadReplica:
     """Client or chunk server to master: this replica is damaged. Answered by :class:`Done`."""
 

@@ -47,7 +47,6 @@ from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import (
     NO_REPLICA,
-    AbandonChunk,
     AddChunk,
     ChunkCreated,
     Done,
@@ -281,16 +280,6 @@ class ChunkRequests:
         for server in () if lease is None else lease.servers:
             if server in context.registered and server not in holders:
                 context.orphans.add(server, (chunk,), now_ns)
-
-    def abandon(self, ticket: int, request: AbandonChunk) -> list[Effect]:
-        """Take a chunk out of its file, since nothing of it was acknowledged."""
-        table = self._context.state.chunks
-        if not table.knows(request.chunk):
-            return [Reply(ticket, Done())]
-        if bool(table.sealed[request.chunk]):
-            raise NamespaceError(f"chunk {request.chunk} is sealed: what it holds is acknowledged")
-        self._end_round(request.chunk)
-        return self._context.log(ChunkAbandoned(request.path, request.chunk), Reply(ticket, Done()))
 
     # Rounds of NewVersion
 

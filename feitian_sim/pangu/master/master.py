@@ -35,7 +35,6 @@ from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
 from feitian_sim.pangu.messages import (
-    AbandonChunk,
     AddChunk,
     AwaitRetirement,
     BadReplica,
@@ -187,8 +186,6 @@ class Master:
                 return made + self._chunks.add(ticket, first, now_ns)
             case CreateFile():
                 return self._files.create(ticket, message)
-            case AbandonChunk():
-                return self._chunks.abandon(ticket, message)
             case DeleteFile():
                 return self._files.delete(ticket, message, now_ns)
             case RenameFile():

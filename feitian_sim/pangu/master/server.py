@@ -58,7 +58,6 @@ REQUESTS: dict[type, Need] = {
     messages.LeaseLast: WRITE_FILE,
     messages.CreateFile: CREATE_FILE,
     messages.BeginFile: BEGIN_FILE,
-    messages.AbandonChunk: WRITE_FILE,
     messages.DeleteFile: DELETE_FILE,
     messages.RenameFile: RENAME_FILE,
     messages.TruncateFile: WRITE_FILE,
