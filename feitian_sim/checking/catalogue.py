@@ -55,6 +55,7 @@ from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.jobs import JobsEnd, job_invariants
 from feitian_sim.checking.liveness import (
     AnsweredAgain,
+    DashboardsAreFresh,
     NoticesArrive,
     ObjectsAreServedAgain,
     OneLeaderStays,
@@ -222,6 +223,7 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded) -> list[Invariant]:
         FoundAgain(config, recoverable),
         JobsEnd(config, recoverable),
         SilenceIsNoticed(config),
+        DashboardsAreFresh(config, recoverable),
         InstancesRunAgain(config, recoverable),
         InstanceRequestsEnd(config, recoverable),
         StatementsEnd(config, recoverable),

@@ -130,6 +130,28 @@ class ObjectsAreServedAgain(AnsweredAgain):
     service = "oss.objects"
 
 
+class DashboardsAreFresh(AnsweredAgain):
+    """SN5: NW15 for questions to Shennong, whose figures must be recent, too."""
+
+    id = "SN5"
+    needs = ("dashboard-history",)
+    claim = "with a healthy core, each question for a figure or for alarms is answered, and figures have new samples"
+    service = "shennong"
+
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        begun_ns, asked = self._open.get((fact.client, fact.number), (0, None))
+        super()._returned(now_ns, fact)
+        if begun_ns < self._from_ns or asked.op != "figure" or fact.outcome != "ok" or self._recoverable.why_not():
+            return
+        if not fact.result or now_ns - int(fact.result) > self._bound_ns:
+            since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"
+            self.broken(now_ns, f"the figure {asked.argument} has had no sample {since}")
+
+    def settled(self, now_ns: int) -> bool:
+        """Figures are judged only after the bound."""
+        return now_ns >= self._from_ns and super().settled(now_ns)
+
+
 class OneLeaderStays(Invariant):
     """NW15a: a member that can send but not receive must not depose one leader after the other."""
 

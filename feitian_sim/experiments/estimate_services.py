@@ -54,6 +54,8 @@ def service_operations(load: Any, scenario: Any, duration_s: float) -> tuple[flo
             return _calls(load, scenario, span_s), 5 * _PER_CALL_S
         case "rpc":
             return _rpc(load, scenario, span_s)
+        case "dashboard-history":
+            return load.clients * load.operations, _PER_CALL_S
         case "key-rotation":
             return span_s * SECOND / load.every, _PER_ATTEMPT_S
         case "web":

@@ -48,8 +48,9 @@ class ShennongCell:
         leader, of_monitor, of_analysis = (
             context.election(service.SERVICE, service.ELECTION, config.session) for service in (master, monitor, analysis)
         )
-        #: Where others learn which monitor serves.
+        #: Where others learn which monitor serves, and which process of the analysis service.
         self.monitor_on = of_monitor.directory_on
+        self.analysis_on = of_analysis.directory_on
         watched = context.machines(AGENT_ROLE)
         rounds = Rounds(sim, kuafu, datacenter.network, config.inspect, batched=config.batched)
         parts = CellParts(

@@ -19,6 +19,7 @@ from feitian_sim.workloads.block_history_config import BlockHistoryLoad
 from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.workloads.fuxi_service_config import FuxiServiceLoad
 from feitian_sim.workloads.history_config import (
+    DashboardHistoryLoad,
     FileHistoryLoad,
     LogHistoryLoad,
     NuwaHistoryLoad,
@@ -174,6 +175,7 @@ KINDS: tuple[LoadKind, ...] = (
     LoadKind(LogHistoryLoad, f"{_HERE}.log_history:LogHistory", needs=("pangu",)),
     LoadKind(BlockHistoryLoad, f"{_HERE}.block_history:BlockHistory", needs=("pangu",)),
     LoadKind(TableHistoryLoad, f"{_HERE}.table_history:TableHistory", needs=("ots",)),
+    LoadKind(DashboardHistoryLoad, f"{_HERE}.dashboard_history:DashboardHistory", needs=("shennong",)),
     LoadKind(ObjectHistoryLoad, f"{_HERE}.object_history:ObjectHistory", needs=("oss",)),
     LoadKind(LockLoad, f"{_HERE}.lock_load:LockClients", needs=("nuwa",)),
     LoadKind(RpcLoad, f"{_HERE}.rpc_load:RpcProcesses"),

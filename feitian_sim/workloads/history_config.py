@@ -1,5 +1,5 @@
-"""Configuration of history loads, whose results are checked: of Nuwa, of Pangu's files and logs, of OTS's tables and of
-OSS's objects."""
+"""Configuration of history loads, whose results are checked: of Nuwa, of Pangu's files and logs, of OTS's tables, of
+OSS's objects and of Shennong's dashboards."""
 
 from __future__ import annotations
 
@@ -223,6 +223,25 @@ class ObjectHistoryLoad(HistoryLoad):
     def key(self, number: int) -> str:
         """The name of an object."""
         return f"o{number}"
+
+
+class DashboardHistoryRatios(StrictModel):
+    """Relative frequencies of questions to Shennong."""
+
+    figure: float = weight("questions for a figure over time, each of shennong.analysis.figures in turn", 2)
+    alarms: float = weight("questions for the alarms that fire", 1)
+
+
+class DashboardHistoryLoad(HistoryLoad):
+    """Users of Shennong that ask for figures and alarms, whose questions are recorded as a history."""
+
+    kind: Literal["dashboard-history"]
+    ratios: DashboardHistoryRatios = Field(
+        default_factory=DashboardHistoryRatios, description="Weights of the questions."
+    )
+    deadline: Duration = Field(
+        default=written("1s"), gt=0, description="Deadline of each question, in time units; default 1s. Source: chosen."
+    )
 
 
 def unscripted(script: Sequence[Any], clients: int, ops: Sequence[str]) -> list[str]:

@@ -39,6 +39,7 @@ shennong:
 
 load:
   - {kind: nuwa-history, name: ops, clients: 3, operations: 60, files: 3, think: 600ms}
+  - {kind: dashboard-history, name: dashboards, clients: 1, operations: 60, think: 700ms}
 
 check:
   profile: swarm

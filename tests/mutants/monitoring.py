@@ -9,6 +9,7 @@ import numpy as np
 from feitian_sim.shennong import master, monitor
 from feitian_sim.shennong.agent import AgentServer
 from feitian_sim.shennong.alarms import _RuleAlarms
+from feitian_sim.shennong.analysis import Analysis, AnalysisServer
 from feitian_sim.shennong.master import MasterServer
 from feitian_sim.shennong.monitor import MonitorServer
 from feitian_sim.shennong.rules.absence import _Silence
@@ -143,6 +144,18 @@ def _the_dead_are_forgotten(patch: Patch, hit: Hit) -> None:
     patch.setattr(_Silence, "scores", short)
 
 
+def _successor_collects_nothing(patch: Patch, hit: Hit) -> None:
+    collect_from_now = AnalysisServer.collect_from_now
+
+    def only_the_first(self: AnalysisServer, term: Analysis) -> None:
+        if self.sim.now and not any(term.history.values()):
+            hit()
+        else:
+            collect_from_now(self, term)
+
+    patch.setattr(AnalysisServer, "collect_from_now", only_the_first)
+
+
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-246", "the next master has no subscriptions", "generic", ("SN3",), _subscriptions_are_forgotten, _HERE),
     _m("OWN-247", "subscriptions are in memory alone", "generic", ("SN4",), _subscriptions_are_not_written, _HERE),
@@ -157,4 +170,5 @@ MUTANTS: tuple[Mutant, ...] = (
     _m(
         "OWN-256", "the alarm of a dead machine ends by itself", "generic", ("SN2", "SN4"), _the_dead_are_forgotten, _HERE
     ),
+    _m("OWN-257", "the next analysis service keeps no figures", "generic", ("SN5",), _successor_collects_nothing, _HERE),
 )

@@ -24,7 +24,7 @@ from feitian_sim.kernel import ScenarioError, Simulation
 T = TypeVar("T")
 #: The most runs that a shrinker may use.
 BUDGET = 2000
-_HISTORIES = ("nuwa-history", "file-history", "table-history", "object-history")
+_HISTORIES = ("nuwa-history", "file-history", "table-history", "object-history", "dashboard-history")
 _MS = 1_000_000
 #: Number of other seeds under which leaving out a fault is tried.
 _OTHER_SEEDS = 10

@@ -230,6 +230,18 @@ load:
     watch: 0.5
     ephemeral: 0.5
   opens_late: false
+- name: dashboards
+  start: 0s
+  clients: 1
+  operations: 60
+  until_answered: false
+  files: 3
+  think: 700ms
+  kind: dashboard-history
+  ratios:
+    figure: 2.0
+    alarms: 1.0
+  deadline: 1s
 faults: []
 operations: []
 check:

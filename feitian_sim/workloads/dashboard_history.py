@@ -1,0 +1,78 @@
+"""History load of dashboards: users ask Shennong for figures over time and for the alarms that fire.
+
+The result of ``figure`` is the time of the newest sample that has a value, in nanoseconds, or empty without one. The
+result of ``alarms`` is their number.
+"""
+
+from __future__ import annotations
+
+from math import isnan
+
+from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms, AskFigure, FigureOverTime
+from feitian_sim.shennong.wiring import ShennongCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.history_config import DashboardHistoryLoad
+from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
+
+
+class DashboardHistory:
+    """One load of users of Shennong that record a history."""
+
+    service = "shennong"
+
+    def __init__(self, config: DashboardHistoryLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        cell = context.cell(ShennongCell)
+        self._figures = cell.config.analysis.figures
+        # A finder ends all calls of its endpoint to a leader that has moved, so each has an endpoint of its own.
+        self._analyses, self._monitors = (
+            [
+                LeaderFinder(endpoint, directory_on(endpoint.machine))
+                for endpoint in context.endpoints(f"{self.name}.{service}", self.config.clients, self.name)
+            ]
+            for service, directory_on in (("figures", cell.analysis_on), ("alarms", cell.monitor_on))
+        )
+        self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._recorder.start()
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`: the invariants check the operations that have not ended."""
+        return []
+
+    @property
+    def finished(self) -> bool:
+        """See :class:`Finite`."""
+        return self._recorder.finished
+
+    def draw(self, client: int, number: int, op: str, key: str) -> str:
+        """See :class:`HistoryClient`: the figure, each in turn."""
+        return self._figures[number % len(self._figures)] if op == "figure" and self._figures else ""
+
+    def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
+        """See :class:`HistoryClient`."""
+        finder, asked = (
+            (self._analyses[client], AskFigure(wish.argument))
+            if wish.op == "figure"
+            else (self._monitors[client], AskAlarms())
+        )
+        finder.call(
+            asked,
+            self.config.deadline,
+            lambda reply: ended("ok", _result(reply)),
+            lambda error: ended("fail", error.kind),
+        )
+
+
+def _result(reply: FigureOverTime | AlarmsFiring) -> str:
+    if isinstance(reply, AlarmsFiring):
+        return str(len(reply.alarms))
+    times_ns = [time_ns for time_ns, value in zip(reply.times_ns, reply.values, strict=True) if not isnan(value)]
+    return str(times_ns[-1]) if times_ns else ""
