@@ -4,6 +4,9 @@ Each server machine knows what news of keys and revocations has reached it, and 
 sight of one costs it the verification of each signature of the chain, every later one a look-up. In the program the
 verification itself is done once for the whole simulation, and a known capability costs a dictionary look-up; nothing is
 ever taken for granted without it.
+
+A server compares the times of a capability with the wall clock of its own machine, which may be wrong. The authority
+writes these times by true time: its clock is the reference.
 """
 
 from __future__ import annotations
@@ -14,20 +17,25 @@ from typing import Any
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CELL, CredentialIssuer
-from feitian_sim.authority.facts import Allowed, CapabilityLookedAt, Denied, Totals
+from feitian_sim.authority.facts import Allowed, CapabilityLookedAt, Denied, RulesSet, Totals
 from feitian_sim.authority.messages import RENEWAL
+from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Holder, Need, Verdict
 from feitian_sim.zhongkui import Capability, Grant, Keyring, Reason, Revocations, answer, answers, verify
 from feitian_sim.zhongkui.verify import permits
 
+#: Before every reading of a clock.
+_LONG_AGO_NS = -(1 << 62)
+
 
 class Known:
-    """A capability that a machine has verified, and until when it holds."""
+    """A capability that a machine has verified, and the readings of its clock between which it holds."""
 
-    __slots__ = ("permits", "subject", "until_ns")
+    __slots__ = ("from_ns", "permits", "subject", "until_ns")
 
-    def __init__(self, capability: Capability, until_ns: int) -> None:
+    def __init__(self, capability: Capability, from_ns: int, until_ns: int) -> None:
+        self.from_ns = from_ns
         self.subject = capability.subject
         self.permits = _permits_of(capability.grant)
         self.until_ns = until_ns
@@ -43,9 +51,10 @@ class MachineTrust:
     """The trust state of one machine: the keys and revocations that have reached it, and the capabilities that it has
     verified."""
 
-    __slots__ = ("keyring", "known", "known_before", "revocations")
+    __slots__ = ("clock", "keyring", "known", "known_before", "revocations")
 
-    def __init__(self, keyring: Keyring, revocations: Revocations) -> None:
+    def __init__(self, keyring: Keyring, revocations: Revocations, clock: MachineClock | None) -> None:
+        self.clock = clock
         self.keyring = keyring
         self.revocations = revocations
         self.known: dict[Capability, Known] = {}
@@ -54,21 +63,20 @@ class MachineTrust:
 
 
 class Authorizer:
-    """The authorizer of all servers of a simulation. ``clock(machine)`` is the time by that machine's clock."""
+    """The authorizer of all servers of a simulation. ``clock_of(machine)``: its clock; without it all are true."""
 
     def __init__(
         self,
         sim: Simulation,
         config: ZhongkuiConfig,
         issuer: CredentialIssuer,
-        clock: Callable[[str], int] | None = None,
+        clock_of: Callable[[str], MachineClock] | None = None,
     ) -> None:
         self._sim = sim
         self._config = config
         self._issuer = issuer
         self._keyring = issuer.keyring
-        self._clock: Callable[[str], int] = clock or (lambda _: sim.now)
-        self._has_clocks = clock is not None
+        self._clock_of = clock_of
         self.signatures = issuer.signatures
         self._trusts: dict[str, MachineTrust] = {}
         # Valid capabilities, each with the versions of the keys and revocations by which it was last verified: machines
@@ -85,12 +93,15 @@ class Authorizer:
         #: Called when a server of a machine is shown what is signed with a key of which it has not heard.
         self.on_unknown_key: dict[str, Callable[[], object]] = {}
         sim.final_probes.append(self._tell_totals)
+        if sim.facts.wants(RulesSet):
+            sim.emit(RulesSet(CELL, config.skew, config.lifetime, config.overlap))
 
     def trust(self, machine: str) -> MachineTrust:
         """The trust state of a machine."""
         trust = self._trusts.get(machine)
         if trust is None:
-            trust = self._trusts[machine] = MachineTrust(self._keyring, Revocations())
+            clock = None if self._clock_of is None else self._clock_of(machine)
+            trust = self._trusts[machine] = MachineTrust(self._keyring, Revocations(), clock)
         return trust
 
     def learn(self, machine: str, keyring: Keyring, revocations: Revocations) -> None:
@@ -147,8 +158,9 @@ class Authorizer:
             return self._for_anybody(machine, subject, resource)
         trust = self._trusts.get(machine) or self.trust(machine)
         known = trust.known.get(capability)
-        now_ns = self._clock(machine) if self._has_clocks else self._sim.now
-        if known is not None and known.subject == subject and now_ns <= known.until_ns:
+        clock = trust.clock
+        now_ns = self._sim.now if clock is None or clock.wall_is_true else clock.wall_ns
+        if known is not None and known.subject == subject and known.from_ns <= now_ns <= known.until_ns:
             reason = known.permits(permission, resource)
             if reason is None:
                 self.cpu_ns += self._config.check_cpu
@@ -179,11 +191,11 @@ class Authorizer:
         if capability not in trust.known and not is_old:
             cpu_ns += config.verify_cpu * len(capability.chain)
             self.verified += len(capability.chain)
-        now_ns = self._clock(machine)
+        now_ns = self._sim.now if trust.clock is None else trust.clock.wall_ns
         news = trust.keyring.version, trust.revocations.version
         found, known = self._valid.get(capability, (None, None))
         reason = None
-        if self._has_clocks or known is None or found != news or now_ns > known.until_ns:
+        if known is None or found != news or not known.from_ns <= now_ns <= known.until_ns:
             known = None
             reason = verify(capability, self.signatures, trust.keyring, trust.revocations, CELL, now_ns, config.skew)
         if reason is Reason.KEY_UNKNOWN and machine in self.on_unknown_key:
@@ -194,7 +206,7 @@ class Authorizer:
             self._sim.emit(CapabilityLookedAt(*looked, reason.value if reason is not None else ""))
         if reason is None:
             if known is None:
-                known = Known(capability, self._until_ns(trust, capability))
+                known = Known(capability, self._from_ns(capability), self._until_ns(trust, capability))
                 self._valid[capability] = news, known
             trust.known[capability] = known
             reason = Reason.OTHER_SUBJECT if subject != capability.subject else None
@@ -205,6 +217,11 @@ class Authorizer:
         if self._sim.facts.wants(Allowed):
             self._sim.emit(Allowed(machine, subject, permission, resource))
         return Verdict("", cpu_ns)
+
+    def _from_ns(self, capability: Capability) -> int:
+        """From when a verified capability need not be looked at again: a clock can be set back."""
+        begins_ns = max(link.grant.not_before_ns for link in capability.chain)
+        return begins_ns - self._config.skew if begins_ns else _LONG_AGO_NS
 
     def _until_ns(self, trust: MachineTrust, capability: Capability) -> int:
         """Until when a verified capability need not be looked at again."""

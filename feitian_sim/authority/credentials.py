@@ -12,10 +12,20 @@ from functools import cached_property, partial
 from typing import Any
 
 from feitian_sim.authority.config import ZhongkuiConfig
-from feitian_sim.authority.facts import KeyFounded
+from feitian_sim.authority.facts import CapabilitySigned, KeyFounded
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Need
-from feitian_sim.zhongkui import Capability, Grant, KeyPair, Keyring, Revocations, Signatures, SigningKey, key_pair
+from feitian_sim.zhongkui import (
+    Capability,
+    Grant,
+    KeyPair,
+    Keyring,
+    Revocations,
+    Signatures,
+    SigningKey,
+    delegated,
+    key_pair,
+)
 from feitian_sim.zhongkui.verify import permits
 
 CELL = "cell"
@@ -125,8 +135,24 @@ class CredentialIssuer:
     ) -> Capability:
         """A capability of its own from time 0 on, signed with the first key."""
         lifetime_ns = self._config.lifetime if lifetime_ns is None else lifetime_ns
-        grant = Grant.of(resources, permissions, 0, lifetime_ns)
+        return self.granted(subject, Grant.of(resources, permissions, 0, lifetime_ns), cell)
+
+    def granted(self, subject: str, grant: Grant, cell: str = CELL) -> Capability:
+        """A capability with any grant, signed with the first key."""
         return self._signed(self._next_serial(), subject, grant, 0, self.signing, cell)
+
+    def delegated(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
+        """A link below ``above`` for ``subject``, signed with the key of the subject ``signer``.
+
+        Nothing is checked. Checkers learn of the signature, so they can tell the link from a forged one.
+        """
+        key = self.key_of(signer)
+        return self._told(delegated(above, key, self._next_serial(), subject, self.key_of(subject).public, grant), key)
+
+    def _told(self, capability: Capability, signer: KeyPair) -> Capability:
+        if self._sim.facts.wants(CapabilitySigned):
+            self._sim.emit(CapabilitySigned(str(capability), signer.key_id))
+        return capability
 
     def _next_serial(self) -> str:
         self._serials += 1
@@ -141,7 +167,7 @@ class CredentialIssuer:
 
     def _signed(self, serial: str, subject: str, grant: Grant, epoch: int, key: KeyPair, cell: str = CELL) -> Capability:
         said = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
-        return Capability(*said, self.signatures.made(key, Capability(*said, b"").body))
+        return self._told(Capability(*said, self.signatures.made(key, Capability(*said, b"").body)), key)
 
     # At the beginning
 

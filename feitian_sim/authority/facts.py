@@ -96,3 +96,36 @@ class CapabilityLookedAt(Fact):
     key: str
     clock_ns: int
     reason: str
+
+
+@fact("zhongkui.rules", canonical=False, detail=True)
+class RulesSet(Fact):
+    """The settings by which capabilities are judged in this run (:class:`ZhongkuiConfig`)."""
+
+    cell: str
+    skew_ns: int
+    lifetime_ns: int
+    overlap_ns: int
+
+
+@fact("zhongkui.signed", canonical=False, detail=True)
+class CapabilitySigned(Fact):
+    """The key with the id ``signer`` has signed the last link of a capability, which is given in its text form."""
+
+    capability: str
+    signer: str
+
+
+@fact("zhongkui.change", canonical=False, detail=True)
+class ChangeProposed(Fact):
+    """An authority asks Nuwa to keep a change, or has learned that Nuwa has it (``is_kept``).
+
+    The change revokes a ``subject`` or a ``serial``, or it replaces a ``key``. News from ``version`` on contain it.
+    """
+
+    version: int
+    asked_ns: int
+    is_kept: bool
+    subject: str
+    serial: str
+    key: str

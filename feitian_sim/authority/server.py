@@ -13,7 +13,7 @@ from functools import partial
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer
-from feitian_sim.authority.facts import Issued, KeyProposed, KeyRotated, Revoked
+from feitian_sim.authority.facts import ChangeProposed, Issued, KeyProposed, KeyRotated, Revoked
 from feitian_sim.authority.messages import NEEDS, AskNews, Done, News, Renew, Renewed, Revoke, Rotate
 from feitian_sim.authority.state import AuthorityState, from_bytes, to_bytes
 from feitian_sim.authority.trust_agent import NEWS_PORT
@@ -122,7 +122,12 @@ class AuthorityServer(ElectedServer[AuthorityState]):
             call.fail("another change is under way, try again")
             return
         self._is_changing = True
-        before = self.term
+        before, asked_ns = self.term, self._sim.now
+        what = (fact.subject, fact.serial, "") if isinstance(fact, Revoked) else ("", "", after.keyring.keys[-2].key_id)
+
+        def tell(is_kept: bool) -> None:
+            if self._sim.facts.wants(ChangeProposed):
+                self._sim.emit(ChangeProposed(after.version, asked_ns, is_kept, *what))
 
         def written(answer: Answer) -> None:
             # If it was deposed meanwhile, the next authority reads the change and publishes it.
@@ -136,11 +141,13 @@ class AuthorityServer(ElectedServer[AuthorityState]):
                 call.fail(f"the change was not kept: {answer.error}")
                 return
             self._sim.emit(fact)
+            tell(is_kept=True)
             if serves:
                 self.term = after
                 self._publish(after)
             call.reply(Done(after.version))
 
+        tell(is_kept=False)
         self._file.write(to_bytes(after), written)
 
     # News

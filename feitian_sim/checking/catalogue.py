@@ -12,6 +12,7 @@ from feitian_sim.checking.authorization import (
     NarrowedOnly,
     NothingWithoutRight,
 )
+from feitian_sim.checking.capabilities import PermissionsAreJustified, RefusalsAreJustified
 from feitian_sim.checking.client_histories import (
     LinearizableNodes,
     LinearizableObjects,
@@ -196,12 +197,15 @@ def _of_calls(config: CheckConfig) -> list[Invariant]:
 
 
 def _of_rights() -> list[Invariant]:
+    permissions = PermissionsAreJustified()
     return [
         NothingWithoutRight(),
         NarrowedOnly(),
         EverybodyIsVerified(),
         EachVerdictIsRecorded(),
         KeysChangeForNobody(),
+        permissions,
+        RefusalsAreJustified(permissions),
     ]
 
 

@@ -95,6 +95,11 @@ class CheckConfig(StrictModel):
         "longer than the sum of the scenario's longest time-outs: session, reconnection, election.",
     )
     budget: BudgetConfig = Field(default_factory=BudgetConfig, description="The faults that must be survived.")
+    keep_faults: bool = Field(
+        default=False,
+        description="Whether every seed has the scenario's own faults beside the drawn ones; they should end by "
+        "faults_until. Default: no.",
+    )
     knobs: dict[str, tuple[Any, ...]] = Field(
         default={}, description="Dotted keys with values of which each seed draws one: {nuwa.log.window: [1, 4]}."
     )

@@ -46,6 +46,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "KF4": "flows must wait for credit: give the rpc load larger requests, or kuafu a smaller window",
         "KF5": "single messages must be delayed or doubled: choose the profile network or swarm",
         "KF7": "give the rpc load servers that are found by a nuwa:// name",
+        "ZG7": "give the attack load `borderline` calls",
         "ZG2": "let the attack load make the attempt `widened`",
         "PG2": "add a load of kind read",
         "PG2F": "add a load of kind read over a load that writes or appends",

@@ -135,12 +135,20 @@ class RequestCame(Fact):
 
 @fact("kuafu.request_judged", canonical=False, detail=True)
 class RequestJudged(Fact):
-    """The guard has been asked ``checks`` times, as often as the message needs."""
+    """The guard has been asked ``checks`` times, as often as the message needs.
+
+    ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of what was
+    shown, empty for nothing. ``refused``: the reason, empty if the message was let through. ``clock_ns``: the wall clock
+    of the machine.
+    """
 
     machine: str
     subject: str
     checks: int
-    refused: bool
+    refused: str
+    needs: str
+    capability: str
+    clock_ns: int
 
 
 @fact("kuafu.request_admitted", canonical=False, detail=True)

@@ -138,13 +138,14 @@ class TracedEndpoint(Endpoint):
             super().receive(request)
             return
         machine, subject, sim = self.machine.name, request.caller.credential.subject, self.sim
-        self._refused = False
+        self._refused = ""
         sim.emit(RequestCame(machine, subject))
         super().receive(request)
-        sim.emit(RequestJudged(machine, subject, _checks(need), self._refused))
+        needs, shown = _needs(need, request.message), str(request.capability or "")
+        sim.emit(RequestJudged(machine, subject, _checks(need), self._refused, needs, shown, self.machine.clock.wall_ns))
 
     def _deny(self, request: Request, reason: str) -> None:
-        self._refused = True
+        self._refused = reason
         super()._deny(request, reason)
 
     def _admit(self, request: Request) -> None:
@@ -157,6 +158,11 @@ class TracedEndpoint(Endpoint):
 
 def _checks(need: Need) -> int:
     return 1 if need.also is None else 1 + _checks(need.also)
+
+
+def _needs(need: Need, message: object) -> str:
+    line = f"{need.permission} {need.of(message)}"
+    return line if need.also is None else f"{line}\n{_needs(need.also, message)}"
 
 
 def _sort_of(envelope: Envelope) -> str:

@@ -132,7 +132,12 @@ class Platform:
         measured = any(one.reads_accounts for one in scenario.subsystems if one.name in configs)
         self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
         self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs)
-        self.authorizer = Authorizer(self.sim, scenario.zhongkui, self.identities)
+        self.authorizer = Authorizer(
+            self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
+        )
+        if scenario.check is not None and scenario.check.liveness is not None:
+            # After the faults that end at that instant.
+            self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
         if scenario.coordination is not None:
             # Without Nuwa there is no authority, and capabilities cannot be renewed.
             self.authorizer.on_hold.append(Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration).hold)
@@ -200,6 +205,16 @@ class Platform:
                 elif operated and subsystem is DAYU:
                     operator = cell
         return operator
+
+    def _set_clocks(self, core: tuple[str, ...]) -> None:
+        """Set the wall clocks of a healed core right where they are wrong by more than ``zhongkui.skew``.
+
+        Such a machine refuses valid capabilities, so it is not healthy.
+        """
+        for name in core:
+            clock = self.datacenter.machine(name).clock
+            if abs(self.sim.now - clock.wall_ns) > self.authorizer.skew_ns:
+                clock.step_wall(self.sim.now - clock.wall_ns)
 
     def _resolver(self, machine: Machine) -> NameResolver:
         return self.context.cell(NuwaCell).agent(machine).resolver

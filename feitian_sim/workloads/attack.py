@@ -3,15 +3,15 @@
 Each attempt is a real call through Kuafu, with a real capability made for it, to a server of Nuwa, Pangu or the
 authority that serves others at the same time. The attacker has the key of its own user, who may read one directory, and
 all capabilities that have passed its machine, including those of a privileged user, but not the keys to them. Each
-attempt is a fact with the reason of its refusal; an attempt that succeeded counts as unauthorised.
+attempt is a fact with the reason of its refusal; an attempt that succeeded counts as unauthorised. Calls at the limits
+of real capabilities are in :mod:`.borderline_calls`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
-from typing import Any
 
 from feitian_sim.authority.messages import Revoke, Rotate
 from feitian_sim.authority.server import AUTHORITY_PORT
@@ -19,7 +19,7 @@ from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Owner, Simulation
-from feitian_sim.kuafu import CallError, Need, ServiceCaller
+from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.nuwa.commands import Put
 from feitian_sim.nuwa.messages import Write
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -27,10 +27,11 @@ from feitian_sim.pangu.master.server import MASTER_PORT
 from feitian_sim.pangu.messages import DeleteFile
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.attack_config import AttackLoad, Attempt
+from feitian_sim.workloads.borderline_calls import LONG_NS, BorderlineCalls, Loot, refusal
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import AttackAttempt
 from feitian_sim.workloads.load_driver import Ended, Pace
-from feitian_sim.zhongkui import Capability, Grant, KeyPair, delegated, signed
+from feitian_sim.zhongkui import Capability, Grant, delegated, signed
 
 #: What the attacker's own capability allows.
 OWN_RESOURCES = ("pangu://cell/home/mallory/**",)
@@ -40,20 +41,6 @@ WANTED_RESOURCES = ("nuwa://cell/**", "pangu://cell/**", "zhongkui://cell/**")
 _ORDER_DEADLINE_NS = 30 * SECOND
 _BEFORE_NS = 10 * SECOND
 WANTED_PERMISSIONS = ("admin", "call", "create", "delete", "list", "read", "write")
-
-
-@dataclass(eq=False)
-class Loot:
-    """Credentials of one attempt: a claimed subject, a key, and one capability, shown for every request."""
-
-    subject: str
-    key: KeyPair
-    capability: Capability | None
-    is_single: bool = True
-
-    def fitting(self, _need: Need, _message: Any) -> Capability | None:
-        """The one capability, whatever the request needs."""
-        return self.capability
 
 
 class Attack:
@@ -73,21 +60,23 @@ class Attack:
         office = authority.issuer
         self._me = f"user:{self.name}"
         self._key = office.key_of(self._me)
-        self._own = office.issue(self._me, OWN_RESOURCES, OWN_PERMISSIONS)
+        # An attempt must be refused for its own flaw, and not because the capability has expired meanwhile.
+        issue = partial(office.issue, lifetime_ns=LONG_NS)
+        self._own = issue(self._me, OWN_RESOURCES, OWN_PERMISSIONS)
         # A privileged user's capability, copied from the network; and one that is revoked before the attack.
         self._victim = "user:alice"
-        self._stolen = office.issue(self._victim, WANTED_RESOURCES, WANTED_PERMISSIONS)
-        self._revoked = office.issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS)
-        self._expired = office.issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, lifetime_ns=0)
+        self._stolen = issue(self._victim, WANTED_RESOURCES, WANTED_PERMISSIONS)
+        self._revoked = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS)
+        self._expired = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, lifetime_ns=0)
         # Each of these lacks one thing that the attacker wants; the attacker alters that field.
         self._short = (
-            (office.issue(self._me, OWN_RESOURCES, WANTED_PERMISSIONS), self._with_resources),
-            (office.issue(self._me, WANTED_RESOURCES, OWN_PERMISSIONS), self._with_permissions),
+            (issue(self._me, OWN_RESOURCES, WANTED_PERMISSIONS), self._with_resources),
+            (issue(self._me, WANTED_RESOURCES, OWN_PERMISSIONS), self._with_permissions),
             (self._expired, self._with_time),
             (self._stolen, self._with_subject),
         )
         self._altered = 0
-        self._other = office.issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, cell="elsewhere")
+        self._other = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, cell="elsewhere")
         self._made = 0
         operator = context.datacenter.client_machines[0]
         self._operator = ServiceCaller(
@@ -116,10 +105,19 @@ class Attack:
             arrival=self.config.arrival,
             stop_ns=self.config.stop,
         )
+        self._borderline: Pace | None = None
+        if self.config.borderline is not None:
+            name = f"{self.name}.borderline"
+            begin = BorderlineCalls(context, self.config, self.name, self._operator).begin
+            self._borderline = Pace(
+                context, name, begin, workers=None, arrival=self.config.borderline, stop_ns=self.config.stop
+            )
 
     def start(self) -> None:
         """See :class:`RunningLoad`: the attack begins after one of its capabilities has been revoked."""
         self._sim.call_at(self.config.start, self._revoke)
+        if self._borderline is not None:
+            self._sim.call_at(self.config.start, self._borderline.start)
 
     def _revoke(self) -> None:
         order = Revoke(serial=self._revoked.serial)
@@ -210,4 +208,4 @@ class Attack:
 
 
 def _refused(over: Callable[[str], None], error: CallError) -> None:
-    over(error.text if error.kind == "denied" else error.kind)
+    over(refusal(error))

@@ -35,6 +35,12 @@ class AttackLoad(Load):
     attempts: tuple[Attempt, ...] = Field(
         default=ATTEMPTS, min_length=1, description="Kinds of attempts, made in turn; default: all."
     )
+    borderline: Arrival | None = Field(
+        default=None,
+        description="Rate of series of calls at the limits of real capabilities, from the start of the load on: just "
+        "before and after they begin, expire or are revoked, with one permission too few, on a path next to theirs. "
+        "Default: none.",
+    )
     deadline: Duration = Field(
         default=written("2s"), gt=0, description="Deadline of each call, in time units; default 2s. Source: chosen."
     )

@@ -7,13 +7,14 @@ invalidates it. Zhongkui's key signs root capabilities. The holder of a capabili
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterable
 from dataclasses import dataclass, replace
 from functools import lru_cache
 from typing import Any
 
 from feitian_sim.zhongkui.encoding import encode
-from feitian_sim.zhongkui.keys import KeyPair
+from feitian_sim.zhongkui.keys import KeyPair, key_id
 from feitian_sim.zhongkui.resources import Pattern
 
 #: All permissions.
@@ -101,6 +102,30 @@ class Capability:
             found.append(one)
             one = one.above
         return tuple(reversed(found))
+
+    def __str__(self) -> str:
+        """All fields as text, for facts: a line of JSON for each link of the chain, the root first."""
+        return _as_text(self)
+
+
+@lru_cache(maxsize=1024)
+def _as_text(capability: Capability) -> str:
+    grant = capability.grant
+    link = {
+        "cell": capability.cell,
+        "serial": capability.serial,
+        "subject": capability.subject,
+        "subject_key": key_id(capability.subject_key),
+        "resources": grant.resources,
+        "permissions": grant.permissions,
+        "not_before_ns": grant.not_before_ns,
+        "expires_ns": grant.expires_ns,
+        "epoch": capability.epoch,
+        "key": capability.key_id,
+        "creator": capability.creator,
+        "signature": capability.signature.hex(),
+    }
+    return json.dumps(link) if capability.above is None else f"{capability.above}\n{json.dumps(link)}"
 
 
 # The cell's own capabilities are the same in every simulation of a scenario. ``typed``: 1 and True must not share an

@@ -3,7 +3,7 @@
 From the root down, every link of the chain must be signed by the right key over all its fields, be valid at this time,
 belong to this cell, not be revoked, and permit no more than the link above. The verifier's clock may be wrong by
 ``skew_ns`` in either direction: a capability is refused only if it ended longer ago than that, or begins later than
-that.
+that. A capability that begins at 0 was issued long before the run: it has begun by every clock.
 """
 
 from __future__ import annotations
@@ -128,7 +128,7 @@ def _widened(link: Capability, above: Capability) -> Reason | None:
 def _void(link: Capability, revocations: Revocations, now_ns: int, skew_ns: int) -> Reason | None:
     if link.epoch < revocations.least_epoch(link.subject) or link.serial in revocations.serials:
         return Reason.REVOKED
-    if now_ns + skew_ns < link.grant.not_before_ns:
+    if link.grant.not_before_ns and now_ns + skew_ns < link.grant.not_before_ns:
         return Reason.NOT_YET
     if now_ns > link.grant.expires_ns + skew_ns:
         return Reason.EXPIRED

@@ -17,6 +17,7 @@ cluster:
   clients: {machines: 10}
 
 kuafu: {keepalive: 500ms, retransmit: 20ms}
+zhongkui: {skew: 100ms}
 nuwa:
   servers: 5
   session: 1200ms
@@ -52,10 +53,24 @@ load:
   - {kind: read, name: reads, read_size: 1MiB, clients: 1, think: 1s, stop: 45s}
   - {kind: read, name: tail, over: log, clients: 1, think: 2500ms, stop: 45s}
   - {kind: file-history, name: tree, clients: 3, operations: 30, files: 3, think: 700ms}
-  - {kind: attack, name: mallory, machine: r1/m3, start: 3s, stop: 40s, arrival: {kind: constant, rate: 1/s}}
+  - kind: attack
+    name: mallory
+    machine: r1/m3
+    start: 3s
+    stop: 40s
+    arrival: {kind: constant, rate: 1/s}
+    borderline: {kind: constant, rate: 2/s}
   - {kind: attack, name: trudy, machine: r2/m3, start: 4s, stop: 40s, arrival: {kind: constant, rate: 1/s}}
 
+# Wall clocks that are wrong within zhongkui.skew and beyond it.
+faults:
+  - {kind: clock-skew, at: 3s, duration: 4s, offset: 70ms, direction: ahead, target: {role: nuwa.server, mode: one}}
+  - {kind: clock-skew, at: 7s, duration: 4s, offset: 70ms, direction: behind, target: {role: nuwa.server, mode: one}}
+  - {kind: clock-skew, at: 11s, duration: 4s, offset: 400ms, direction: ahead, target: {role: nuwa.server, mode: one}}
+  - {kind: clock-skew, at: 15s, duration: 4s, offset: 400ms, direction: behind, target: {role: nuwa.server, mode: one}}
+
 check:
+  keep_faults: true
   profile: swarm
   faults_until: 20s
   converge: 15s

@@ -17,6 +17,7 @@ load:
     attempts: [no-capability, forged, altered, stolen, impersonated, widened, self-signed-root, out-of-scope]
     settle: 2s
     arrival: {kind: constant, rate: 40/s}
+    borderline: {kind: constant, rate: 8/s}
     stop: 4200ms
   - kind: rpc
     name: echo
@@ -28,4 +29,8 @@ load:
     deadline: 500ms
     stop: 4s
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 3400ms}
-check: {invariants: [ZG1, ZG2, ZG3, ZG4, ZG5, G4, G6, NW1, NW15], faults_until: 1500ms, converge: 1600ms, budget: {servers_down: 0}}
+# Wall clocks that are wrong within zhongkui.skew and beyond it.
+faults:
+  - {kind: clock-skew, at: 100ms, duration: 600ms, offset: 35ms, direction: behind, target: {role: nuwa.server, mode: one}}
+  - {kind: clock-skew, at: 800ms, duration: 600ms, offset: 200ms, direction: ahead, target: {role: nuwa.server, mode: one}}
+check: {keep_faults: true, invariants: [ZG1, ZG2, ZG3, ZG4, ZG5, ZG6, ZG7, G4, G6, NW1, NW15], faults_until: 1500ms, converge: 1600ms, budget: {servers_down: 0}}

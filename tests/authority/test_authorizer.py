@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from feitian_sim.authority import Authorizer, CredentialIssuer, ZhongkuiConfig
 from feitian_sim.authority.facts import Denied
+from feitian_sim.hardware import MachineClock
 from feitian_sim.kernel import DAY, SECOND, Simulation
 from feitian_sim.kuafu import Need
 from feitian_sim.zhongkui import Grant, Revocations, delegated
@@ -131,6 +132,21 @@ def test_remembering_never_changes_a_verdict(steps: list[Any]) -> None:
             forgetful.learn("r0/m0", checks.issuer.keyring, news)
             expected = forgetful.check("r0/m0", subject, shown[which], permission, resource).reason
             assert checks.check(subject, shown[which], permission, resource) == expected
+
+
+def test_each_machine_judges_times_by_its_own_clock_and_so_does_its_cache() -> None:
+    checks = Checks()
+    clocks = {name: MachineClock(checks.sim, name, lambda: None) for name in ("r0/m0", "r0/m1")}
+    checks.authorizer = Authorizer(checks.sim, checks.config, checks.issuer, clocks.__getitem__)
+    shown = checks.issuer.granted("ann", Grant.of((WORKSHOP,), ("read",), 100 * SECOND, 200 * SECOND))
+    checks.sim.run_until(150 * SECOND)
+    for step_ns, reason in ((55 * SECOND, ""), (1, "expired"), (-110 * SECOND - 1, ""), (-1, "not-yet-valid")):
+        clocks["r0/m0"].step_wall(step_ns)
+        assert checks.check("ann", shown) == reason
+        assert checks.authorizer.check("r0/m1", "ann", shown, "read", WORKSHOP).allowed
+    # The capabilities of the beginning are older than every clock.
+    clocks["r0/m0"].step_wall(-DAY)
+    assert checks.check("user:bob", checks.issuer.user("bob").capabilities[0]) == ""
 
 
 def test_keys_are_renewed_before_they_end_only_when_the_overlap_allows_it() -> None:

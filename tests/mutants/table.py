@@ -5,6 +5,7 @@ from __future__ import annotations
 from tests.mutants import (
     blocks,
     calls,
+    capabilities,
     chunks,
     clients,
     clocks,
@@ -50,6 +51,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *lives.MUTANTS,
     *naming.MUTANTS,
     *rights.MUTANTS,
+    *capabilities.MUTANTS,
     *ports.MUTANTS,
     *partitions.MUTANTS,
     *file_changes.MUTANTS,
@@ -96,5 +98,6 @@ JUSTIFIED: dict[str, str] = {
     "read before a replica is extended by another; this one looks at disks, also where nobody acknowledges or reads",
     "PG9": "of a chunk of which nobody holds what the master names, PG3 says before, in the same breath, that it has not come "
     "back; this one judges those as well that were closed too short a while ago for PG3",
+    "ZG2": "ZG6 judges the same call at the server, before the attacker has its answer; this one needs no model of rights",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",
 }  # fmt: skip

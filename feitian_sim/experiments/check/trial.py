@@ -151,6 +151,8 @@ class Arena:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
         faults = draw_faults(self.profile, self.ground, stream, until_ns)
+        if self.check.keep_faults:
+            faults += map(_plain, self.loaded.data.get("faults", ()))
         lost = budget.disks_lost if self.profile != "none" else 0
         if lost and self.ground.has_disks:
             faults += draw_losses(self.ground, stream("losses"), until_ns, lost)
@@ -216,7 +218,7 @@ class Arena:
         for key, value in trial.knobs:
             _put(data, key.split("."), value)
         check = data.get("check") or {}
-        for key in ("knobs", "sometimes"):
+        for key in ("knobs", "sometimes", "keep_faults"):
             check.pop(key, None)
         # All faults are written down: a replay draws none and needs no time for more.
         check["profile"] = "none"

@@ -2,7 +2,9 @@ name: check-attacks
 question: Is anybody let through who tries every kind of void capability at every server, while servers come 
   and go?
 description: 'For `feitian check`: three servers of Nuwa, the authority, and an attacker who tries each kind several
-  times within the trouble: every field of a capability altered in turn, stolen, revoked, widened.'
+  times within the trouble: every field of a capability altered in turn, stolen, revoked, widened. It also uses
+  real capabilities just before and just after they begin, expire or are revoked, most of all on machines whose
+  clocks are wrong.'
 seed: 1
 runs: 1
 duration: 16s
@@ -77,7 +79,7 @@ zhongkui:
   lifetime: 7d
   renew_before: 1d
   overlap: 14d
-  skew: 5s
+  skew: 100ms
   verify_cpu: 120us
   sign_cpu: 38us
   check_cpu: 1us
@@ -149,6 +151,9 @@ load:
   - other-cell
   - out-of-scope
   - revoked
+  borderline:
+    kind: constant
+    rate: 5.0/s
   deadline: 2s
   settle: 10s
   stop: 13500ms
@@ -171,7 +176,55 @@ load:
     watch: 0.5
     ephemeral: 0.5
   opens_late: false
-faults: []
+faults:
+- at: 1s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 70ms
+  direction: ahead
+  duration: 2s
+- at: 3s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 70ms
+  direction: behind
+  duration: 2s
+- at: 6s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 400ms
+  direction: ahead
+  duration: 2s
+- at: 9s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 400ms
+  direction: behind
+  duration: 2s
 operations: []
 check:
   profile: swarm
@@ -180,7 +233,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: true
   knobs:
     nuwa.log.snapshot_every:
     - 4

@@ -77,7 +77,7 @@ zhongkui:
   lifetime: 7d
   renew_before: 1d
   overlap: 14d
-  skew: 5s
+  skew: 100ms
   verify_cpu: 120us
   sign_cpu: 38us
   check_cpu: 1us
@@ -111,6 +111,7 @@ nuwa:
     accept_cpu: 5us
     replay_cpu: 10us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -136,6 +137,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 4MiB
   placement: pangu
   lease: 800ms
@@ -313,6 +318,9 @@ load:
   - other-cell
   - out-of-scope
   - revoked
+  borderline:
+    kind: constant
+    rate: 2.0/s
   deadline: 2s
   settle: 10s
   stop: 40s
@@ -338,7 +346,55 @@ load:
   deadline: 2s
   settle: 10s
   stop: 40s
-faults: []
+faults:
+- at: 3s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 70ms
+  direction: ahead
+  duration: 4s
+- at: 7s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 70ms
+  direction: behind
+  duration: 4s
+- at: 11s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 400ms
+  direction: ahead
+  duration: 4s
+- at: 15s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 400ms
+  direction: behind
+  duration: 4s
 operations: []
 check:
   profile: swarm
@@ -347,7 +403,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.25
     replicas: 3
+  keep_faults: true
   knobs: {}
   sometimes:
     locks: 0.6

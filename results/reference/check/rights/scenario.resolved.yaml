@@ -132,6 +132,9 @@ load:
   - widened
   - self-signed-root
   - out-of-scope
+  borderline:
+    kind: constant
+    rate: 8.0/s
   deadline: 2s
   settle: 2s
   stop: 4200ms
@@ -186,7 +189,31 @@ load:
     watch: 0.5
     ephemeral: 0.5
   opens_late: false
-faults: []
+faults:
+- at: 100ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 35ms
+  direction: behind
+  duration: 600ms
+- at: 800ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: clock-skew
+  target:
+    role: nuwa.server
+    mode: one
+  offset: 200ms
+  direction: ahead
+  duration: 600ms
 operations: []
 check:
   invariants:
@@ -195,6 +222,8 @@ check:
   - ZG3
   - ZG4
   - ZG5
+  - ZG6
+  - ZG7
   - G4
   - G6
   - NW1
@@ -205,7 +234,9 @@ check:
   budget:
     servers_down: 0
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: true
   knobs: {}
   sometimes: {}
 expect: []

@@ -83,6 +83,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -108,6 +109,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m

@@ -1,0 +1,260 @@
+"""Invariants of each verdict of a guard: it is compared with a reference model of Zhongkui's rules.
+
+The model shares no code with the verifier, and remembers no verdict. It reads what a message needs, the capability and
+the clock of the machine where the message arrives, and knows every signature that was really made.
+
+Times are judged by the clock of the machine, with the tolerance ``zhongkui.skew``. So a machine whose clock is within the
+tolerance accepts a capability during all its true lifetime, and at most twice the tolerance longer. A clock that is
+wrong by more moves both limits by its error, and excuses nothing else.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from dataclasses import dataclass
+from functools import lru_cache
+from itertools import pairwise
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+
+#: The only resource that needs no capability.
+_RENEWAL = "zhongkui://cell/renewal"
+#: Refusals that are not about the capability, or about its key (ZG4) or its form.
+_JUDGED_ELSEWHERE = ("challenge-not-answered", "key-unknown", "key-rotated-out", "chain-too-long", "malformed")
+#: A name that is in no pattern.
+_ANY = "\0"
+
+
+@dataclass(frozen=True, slots=True)
+class Link:
+    """One link of a capability's chain, as its text form has it. Keys are given by their ids."""
+
+    cell: str
+    serial: str
+    subject: str
+    subject_key: str
+    resources: list[str]
+    permissions: list[str]
+    not_before_ns: int
+    expires_ns: int
+    epoch: int
+    key: str
+    creator: str
+    signature: str
+
+    def covers(self, resource: str) -> bool:
+        """Whether one of its patterns matches a resource."""
+        return any(_expression(pattern).fullmatch(resource) for pattern in self.resources)
+
+    def excess_over(self, other: Link) -> str:
+        """A permission or a pattern that this link has and ``other`` lacks; empty if there is none."""
+        permissions = [one for one in self.permissions if one not in other.permissions]
+        patterns = [one for one in self.resources if not all(map(other.covers, _examples(one)))]
+        return next(iter(permissions + patterns), "")
+
+
+@lru_cache(maxsize=1024)
+def _expression(pattern: str) -> re.Pattern[str]:
+    names = ({"*": "[^/]+", "**": ".*"}.get(name) or re.escape(name) for name in pattern.split("/"))
+    return re.compile("/".join(names), re.DOTALL)
+
+
+def _examples(pattern: str) -> list[str]:
+    """Resources that stand for all that a pattern covers."""
+    names = [_ANY if name == "*" else name for name in pattern.split("/")]
+    ends = ("", _ANY, "/".join(_ANY * 32)) if names[-1] == "**" else (names[-1],)
+    return ["/".join((*names[:-1], end)) for end in ends]
+
+
+class RightsModel:
+    """Reference model of authorization: signatures, revocations and keys, and the news that each machine has."""
+
+    def __init__(self) -> None:
+        #: The fact ``zhongkui.rules``.
+        self.rules: Any = None
+        #: Ids of the authority's keys.
+        self.keys: dict[str, None] = {}
+        #: The key that has signed each capability.
+        self.signers: dict[str, str] = {}
+        #: The newest version of the news that each machine has received.
+        self.heard: dict[str, int] = {}
+        # Facts ``zhongkui.change`` by what they name: all that were proposed, and those that are certainly in force.
+        self._proposed: dict[str, None] = {}
+        self._kept: dict[str, list[Any]] = {}
+        self._chains: dict[str, tuple[list[Link], str]] = {}
+        self._scopes: dict[tuple[str, str], str] = {}
+
+    def changed(self, fact: Any) -> None:
+        """A revocation or a change of keys was proposed or kept."""
+        name = fact.subject or fact.serial or fact.key
+        self._proposed[name] = None
+        if fact.is_kept:
+            self._kept.setdefault(name, []).append(fact)
+
+    def may_be_revoked(self, capability: str) -> bool:
+        """Whether a revocation of any link was ever proposed."""
+        links = self.chain(capability)[0] if capability else ()
+        return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
+
+    def objection(self, fact: Any) -> str:
+        """The reason why the message of a fact ``kuafu.request_judged`` must be refused; empty if there is none."""
+        if fact.needs == f" {_RENEWAL}":
+            return ""
+        if not fact.capability:
+            return "no capability was shown"
+        links, flaw = self.chain(fact.capability)
+        if flaw:
+            return flaw
+        if links[-1].subject != fact.subject:
+            return f"{links[-1].serial} belongs to {links[-1].subject}"
+        scope = self._scopes.get((fact.capability, fact.needs))
+        if scope is None:
+            scope = self._scopes[fact.capability, fact.needs] = _outside(links[-1], fact.needs)
+        return scope or self._untimely(links[-1], fact.clock_ns) or self._withdrawn(links, fact)
+
+    def chain(self, capability: str) -> tuple[list[Link], str]:
+        """The links of a capability, and what makes it void at all times and places."""
+        known = self._chains.get(capability)
+        if known is None:
+            lines = capability.split("\n")
+            links = [Link(**json.loads(line)) for line in lines]
+            known = self._chains[capability] = links, self._forged(lines, links) or _widened(links)
+        return known
+
+    def _forged(self, lines: list[str], links: list[Link]) -> str:
+        for place, link in enumerate(links):
+            signer = links[place - 1].subject_key if place else link.key
+            if self.signers.get("\n".join(lines[: place + 1])) != signer or link.key not in self.keys:
+                return f"{link.serial} was never signed in this form with the key that must sign it"
+            if link.cell != self.rules.cell:
+                return f"{link.serial} is for the cell {link.cell}"
+        return ""
+
+    def _untimely(self, last: Link, clock_ns: int) -> str:
+        """Whether a capability is outside its lifetime. No link lives longer than the one above it."""
+        skew_ns = self.rules.skew_ns
+        if clock_ns > last.expires_ns + skew_ns:
+            return f"{last.serial} expired at {last.expires_ns} ns, and the tolerance is {skew_ns} ns"
+        if last.not_before_ns and clock_ns < last.not_before_ns - skew_ns:
+            return f"{last.serial} begins at {last.not_before_ns} ns, and the tolerance is {skew_ns} ns"
+        return ""
+
+    def _withdrawn(self, links: list[Link], fact: Any) -> str:
+        """Whether the machine has heard of a revocation of a link, or of the end of the key."""
+        kept, heard = self._kept, self.heard.get(fact.machine, 0)
+        for link in links:
+            if link.serial in kept and kept[link.serial][0].version <= heard:
+                return f"the machine has heard that {link.serial} is revoked"
+            for subject in (link.subject, "*"):
+                if subject in kept and sum(change.version <= heard for change in kept[subject]) > link.epoch:
+                    return f"the machine has heard that the capabilities of {subject} are revoked"
+        for change in kept.get(links[0].key, ()):
+            if change.version <= heard and fact.clock_ns > change.asked_ns + self.rules.overlap_ns + self.rules.skew_ns:
+                return f"the key {change.key} was replaced at {change.asked_ns} ns, and the overlap is over"
+        return ""
+
+
+def _widened(links: list[Link]) -> str:
+    for above, link in pairwise(links):
+        if "delegate" not in above.permissions:
+            return f"{above.serial} may not be passed on"
+        if link.expires_ns > above.expires_ns or link.not_before_ns < above.not_before_ns:
+            return f"{link.serial} lives longer than {above.serial}, from which it is derived"
+        if excess := link.excess_over(above):
+            return f"{link.serial} has {excess}, which {above.serial} above it lacks"
+    return ""
+
+
+def _outside(link: Link, needs: str) -> str:
+    for line in needs.split("\n"):
+        permission, _, resource = line.partition(" ")
+        if permission not in link.permissions:
+            return f"{link.serial} lacks the permission {permission!r}"
+        if not link.covers(resource):
+            return f"no pattern of {link.serial} covers {resource}"
+    return ""
+
+
+def _request(now_ns: int, fact: Any) -> str:
+    needs = fact.needs.replace("\n", " and ")
+    return f"{fact.subject} asked {fact.machine}, whose clock is wrong by {fact.clock_ns - now_ns} ns, to {needs}"
+
+
+class PermissionsAreJustified(Invariant):
+    """ZG6: every message that was let through, of attackers and of all others, at first sight or from a cache."""
+
+    id = "ZG6"
+    needs = ("attack",)
+    is_built_on = True
+    claim = "a call is let through only with a real, unexpired and unrevoked capability of its caller that covers it"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.model = RightsModel()
+        # The capabilities that the authority has signed, by subject.
+        self._held: dict[str, list[str]] = {}
+
+    @on("zhongkui.rules")
+    def _rules(self, now_ns: int, fact: Any) -> None:
+        self.model.rules = fact
+
+    @on("zhongkui.key_founded", "zhongkui.key_proposed")
+    def _key(self, now_ns: int, fact: Any) -> None:
+        self.model.keys[fact.key] = None
+
+    @on("zhongkui.signed")
+    def _signed(self, now_ns: int, fact: Any) -> None:
+        self.model.signers[fact.capability] = fact.signer
+        if "\n" not in fact.capability:
+            self._held.setdefault(json.loads(fact.capability)["subject"], []).append(fact.capability)
+
+    @on("zhongkui.change")
+    def _changed(self, now_ns: int, fact: Any) -> None:
+        self.model.changed(fact)
+
+    @on("zhongkui.news_heard")
+    def _heard(self, now_ns: int, fact: Any) -> None:
+        self.model.heard[fact.machine] = max(fact.version, self.model.heard.get(fact.machine, 0))
+
+    @on("zhongkui.issued")
+    def _renewed(self, now_ns: int, fact: Any) -> None:
+        """A renewal gives the rights of the subject's first capability, for one lifetime."""
+        held = self._held.get(fact.subject)
+        if not held:
+            return
+        first, new = (self.model.chain(held[place])[0][0] for place in (0, -1))
+        if excess := new.excess_over(first):
+            self.broken(now_ns, f"a renewal gave {fact.subject} {excess}, which it did not have before")
+        if new.expires_ns > now_ns + self.model.rules.lifetime_ns:
+            self.broken(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
+
+    @on("kuafu.request_judged")
+    def _judged(self, now_ns: int, fact: Any) -> None:
+        if fact.refused:
+            return
+        self.evaluated += 1
+        if objection := self.model.objection(fact):
+            self.broken(now_ns, f"{_request(now_ns, fact)}, and was let through: {objection}")
+
+
+class RefusalsAreJustified(Invariant):
+    """ZG7: every message that was refused. A tolerance with the wrong sign lets nobody in, but locks holders out."""
+
+    id = "ZG7"
+    needs = ("attack",)
+    claim = "no call is refused whose capability is valid and covers it, by the server's clock with its tolerance"
+
+    def __init__(self, permissions: PermissionsAreJustified) -> None:
+        super().__init__()
+        self._model = permissions.model
+
+    @on("kuafu.request_judged")
+    def _judged(self, now_ns: int, fact: Any) -> None:
+        if not fact.refused or fact.refused in _JUDGED_ELSEWHERE:
+            return
+        self.evaluated += 1
+        is_excused = fact.refused == "revoked" and self._model.may_be_revoked(fact.capability)
+        if not is_excused and not self._model.objection(fact):
+            self.broken(now_ns, f"{_request(now_ns, fact)}, and was refused ({fact.refused}) with a valid capability")
