@@ -469,6 +469,9 @@ class NuwaClient:
             self._seen_zxid = answer.zxid
         if answer.error == "session-expired":
             self._end_session("expired")
+            if isinstance(operation.message, Write):
+                # It has ended with all unanswered writes.
+                return
         self._finish(operation, answer)
 
     def _send_again(self, operation: PendingOperation) -> None:
