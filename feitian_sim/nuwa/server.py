@@ -260,7 +260,8 @@ class NuwaServer:
             for watch in self.watches.fired_by(change):
                 self._fire(watch, change.path, change.kind, change.zxid)
         if self.expiry is not None and answer.ok:
-            if isinstance(command, OpenSession):
+            # A repeated request must not revive a session whose end is proposed already.
+            if isinstance(command, OpenSession) and (answer.value == index or self.expiry.knows(answer.value)):
                 self.expiry.opened(answer.value, command.timeout_ns, self.machine.clock.monotonic_ns)
                 self.arm_expiry()
             elif isinstance(command, EndSession):
