@@ -263,6 +263,7 @@ class NoticesArrive(Invariant):
         self._recoverable = recoverable
         self._healed_ns = config.liveness.after
         self._bound_ns = config.converge
+        self._core = config.liveness.core
         self._waiting: dict[tuple[str, int], Any] = {}
         # By watch: the slot shown by the read that set it. By client: watches whose read has no answer yet, by path and
         # time of the read, since the later of two reads may be answered first.
@@ -273,7 +274,9 @@ class NoticesArrive(Invariant):
 
     @on("nuwa.watch_set")
     def _set(self, now_ns: int, fact: Any) -> None:
-        if fact.what == "node":
+        # A server outside the core may never hear anything again.
+        _, is_server, machine = fact.owner.partition("@")
+        if fact.what == "node" and (not is_server or machine in self._core):
             self._waiting[fact.owner, fact.number] = fact
             self._asked.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
