@@ -97,6 +97,9 @@ class Master:
                 self.requests.demand(ticket, message, now_ns)
             case Beat():
                 self.machines.beat(ticket, message, now_ns)
+            case Register() if not message.epoch and message.attempt > 1 and not self.settled and self.machines.unheard:
+                # It learns of the workers of earlier attempts from this answer alone, and asks again.
+                self.context.do(Refuse(ticket, "not all machines have reported yet"))
             case Register():
                 self.requests.register(ticket, message, now_ns)
             case Hello():
