@@ -88,8 +88,12 @@ class Drains:
         self._drains: dict[int, Drain] = {}
 
     def sync(self) -> list[Drain]:
-        """Begin and end drains as the roster says; returns those in progress."""
-        leaving = self._context.state.roster.leaving()
+        """Begin and end drains as the roster says; returns those in progress.
+
+        A drained server is drained again if a replica on it counts: its master may have died before the order to drop it.
+        """
+        roster, locations = self._context.state.roster, self._context.locations
+        leaving = roster.leaving() + [server for server in roster.drained() if locations.count_on(server)]
         self._drains = {server: self._drains.get(server) or Drain(server) for server in leaving}
         return list(self._drains.values())
 

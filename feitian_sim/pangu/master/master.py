@@ -225,6 +225,8 @@ class Master:
             case Heartbeat():
                 return self._heartbeat(ticket, message, now_ns)
             case Holdings():
+                if self.context.state.roster.mode(message.server) == "drained":
+                    self._migration.slots_changed()
                 return self._replicas.holdings(ticket, message, now_ns)
             case ReplicasGone():
                 return self._replicas.gone(ticket, message, now_ns)

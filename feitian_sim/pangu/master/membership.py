@@ -57,6 +57,10 @@ class Roster:
         """Servers that are being drained or decommissioned, in the order in which that began."""
         return [server for server, (mode, _) in self._modes.items() if mode in ("draining", "decommissioning")]
 
+    def drained(self) -> list[int]:
+        """Servers that have been drained and stay on."""
+        return [server for server, (mode, _) in self._modes.items() if mode == "drained"]
+
     def accepting(self, count: int) -> npt.NDArray[np.bool_]:
         """For each of ``count`` servers whether new replicas may go there."""
         return np.array([self.mode(server) not in _CLOSED for server in range(count)], dtype=np.bool_)
