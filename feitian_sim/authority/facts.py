@@ -46,6 +46,17 @@ class Issued(Fact):
     key: str
 
 
+@fact("zhongkui.renewal_due", canonical=False, detail=True)
+class RenewalDue(Fact):
+    """At an inspection: a living process holds capabilities that it should have renewed. ``retry_ns``: from one attempt
+    to the next, at most."""
+
+    machine: str
+    subject: str
+    expires_ns: int
+    retry_ns: int
+
+
 @fact("zhongkui.news_heard")
 class NewsHeard(Fact):
     """A machine knows of a change of keys or a revocation."""

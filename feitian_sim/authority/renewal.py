@@ -11,6 +11,7 @@ from collections.abc import Callable
 
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import Credential
+from feitian_sim.authority.facts import RenewalDue
 from feitian_sim.authority.messages import Renew, Renewed
 from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.hardware import Machine
@@ -34,12 +35,27 @@ class Renewals:
         self.config = config
         self.resolver = resolver
         self.until_ns = until_ns
+        #: The deadline of a request, and the pause after one that failed. Several fit before the capabilities expire.
+        self.deadline_ns = min(_DEADLINE_NS, config.renew_before // 16)
+        self.pause_ns = min(MINUTE, config.renew_before // 16)
+        # For inspections: the processes whose capabilities are due within the run.
+        self._holders: list[tuple[Endpoint, Credential]] = []
 
     def hold(self, holder: Holder) -> None:
         """A process begins to use a credential."""
         assert isinstance(holder, Endpoint), "only endpoints speak"
         if isinstance(holder.credential, Credential):
             Renewal(self, holder, holder.credential).arm()
+            if self.config.lifetime - self.config.renew_before < self.until_ns and self.sim.facts.wants(RenewalDue):
+                self._holders.append((holder, holder.credential))
+
+    def tell_due(self) -> None:
+        """Publish for checkers which living processes are late with their renewal."""
+        self._holders = [one for one in self._holders if one[0].alive]
+        retry_ns = self.deadline_ns + self.pause_ns
+        for endpoint, credential in self._holders:
+            if credential.expires_ns - self.config.renew_before < self.sim.now:
+                self.sim.emit(RenewalDue(endpoint.machine.name, credential.subject, credential.expires_ns, retry_ns))
 
 
 class Renewal:
@@ -75,7 +91,7 @@ class Renewal:
         if self._caller is None:
             stream = self._all.sim.stream("zhongkui.renewal", self._endpoint.identity, "retry")
             self._caller = ServiceCaller(self._endpoint, self._all.resolver(self._endpoint.machine), stream)
-        self._caller.call(AUTHORITY, Renew(), _DEADLINE_NS, self._renewed, self._not_renewed, repeatable=True)
+        self._caller.call(AUTHORITY, Renew(), self._all.deadline_ns, self._renewed, self._not_renewed, repeatable=True)
 
     def _renewed(self, reply: Renewed) -> None:
         self._credential.renew(reply.capabilities)
@@ -88,4 +104,4 @@ class Renewal:
         self.arm()
 
     def _not_renewed(self, _: CallError) -> None:
-        self._endpoint.owner.call_later(MINUTE, self._due)
+        self._endpoint.owner.call_later(self._all.pause_ns, self._due)

@@ -49,6 +49,7 @@ from feitian_sim.checking.databases import (
 )
 from feitian_sim.checking.deployment import RolloutsEnd, VersionsAreInstalled, deployment_invariants
 from feitian_sim.checking.determinism_guard import PortsOnly
+from feitian_sim.checking.drains import DisabledMachinesReturn, OperationsEnd
 from feitian_sim.checking.failovers import HealthyOnesGoOn
 from feitian_sim.checking.files import pangu_invariants
 from feitian_sim.checking.instances import InstanceRequestsEnd, InstancesRunAgain, instance_invariants
@@ -76,9 +77,12 @@ from feitian_sim.checking.pages import (
     WritingPagesRunOnce,
 )
 from feitian_sim.checking.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
+from feitian_sim.checking.promises import Core
 from feitian_sim.checking.queries import StatementsEnd, query_invariants
 from feitian_sim.checking.quota_return import BorrowedIsGivenBack
 from feitian_sim.checking.read_freshness import FreshReadsAreFresh, ReadsAskTheNewestLeader
+from feitian_sim.checking.registrations import LeadersServe, NamesLeadToServers, NodesComeBack, WorkersRegister
+from feitian_sim.checking.renewals import CapabilitiesAreRenewed, LeasesAreRenewed, NewsArrive
 from feitian_sim.checking.resources import resource_invariants
 from feitian_sim.checking.rpc import (
     AtMostOnce,
@@ -92,6 +96,7 @@ from feitian_sim.checking.rpc import (
 )
 from feitian_sim.checking.schedule_bounds import bound_invariants
 from feitian_sim.checking.service_discovery import FoundAgain, NobodyDeadIsListed
+from feitian_sim.checking.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeNeverGoesBack
 
 
@@ -145,7 +150,7 @@ def _all(config: CheckConfig) -> list[Invariant]:
         InstancesAreLimited(),
         RequestsEndOnce(),
     ]
-    return found if config.liveness is None else [*found, *_in_time(config, tree), RolloutsEnd(config, installed)]
+    return found if config.liveness is None else [*found, *_in_time(config, tree, installed)]
 
 
 def _of_the_log() -> list[Invariant]:
@@ -209,7 +214,7 @@ def _of_rights() -> list[Invariant]:
     ]
 
 
-def _in_time(config: CheckConfig, tree: TreeIsAsCommanded) -> list[Invariant]:
+def _in_time(config: CheckConfig, tree: TreeIsAsCommanded, installed: VersionsAreInstalled) -> list[Invariant]:
     """Liveness: what must happen within a bound, once faults have ended."""
     recoverable = Recoverable()
     return [
@@ -220,7 +225,7 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded) -> list[Invariant]:
         DatabasesAreServedAgain(config, recoverable),
         PagesAreServedAgain(config, recoverable),
         DeletedSpaceComesBack(config),
-        OneLeaderStays(config),
+        OneLeaderStays(config, recoverable),
         SilentSessionsEnd(config, tree, recoverable),
         NoticesArrive(config, tree, recoverable),
         NobodyDeadIsListed(config, recoverable),
@@ -231,4 +236,25 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded) -> list[Invariant]:
         InstancesRunAgain(config, recoverable),
         InstanceRequestsEnd(config, recoverable),
         StatementsEnd(config, recoverable),
+        RolloutsEnd(config, installed, recoverable),
+        *_promised(Core(config, recoverable)),
+    ]
+
+
+def _promised(core: Core) -> list[Invariant]:
+    """Liveness that is judged at inspections; causes stand before their effects."""
+    return [
+        core,
+        LeadersServe(core),
+        NamesLeadToServers(core),
+        WorkersRegister(core),
+        CapabilitiesAreRenewed(core),
+        NewsArrive(core),
+        LeasesAreRenewed(core),
+        DisabledMachinesReturn(core),
+        NodesComeBack(core),
+        PartitionsAreServed(core),
+        WorkersAreReplaced(core),
+        RequestsAreAnswered(core),
+        OperationsEnd(core),
     ]

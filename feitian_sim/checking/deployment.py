@@ -10,6 +10,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
 
 _NEEDS = ("dayu",)
 #: A controller may rely on what a process said so long ago.
@@ -24,6 +25,11 @@ def _module(role: str) -> str:
 
 def _numbers(version: str) -> list[int]:
     return [int(part) for part in version.split(".")]
+
+
+def _quorum(role: Any) -> int:
+    """The least number of a group's servers that must run."""
+    return len(role.machines.split()) // 2 + 1 if role.has_log else 1
 
 
 class VersionsAreInstalled(Invariant):
@@ -166,7 +172,7 @@ class EnoughGoOn(Invariant):
             self.broken(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {most} in one rack")
 
     def _judge_group(self, now_ns: int, fact: Any, machines: list[str]) -> None:
-        installed, majority = self._installed, len(machines) // 2 + 1
+        installed, majority = self._installed, _quorum(self._installed.roles[fact.role])
         if (fact.machine, fact.role) in installed.down:
             return
         down = [machine for machine in machines if (machine, fact.role) in installed.down and machine != fact.machine]
@@ -310,8 +316,9 @@ class RolloutsEnd(Invariant):
     claim = "with a healthy core, rollouts end or wait for a majority, and machines run what was last ordered"
     when: ClassVar[When] = "liveness"
 
-    def __init__(self, config: CheckConfig, installed: VersionsAreInstalled) -> None:
+    def __init__(self, config: CheckConfig, installed: VersionsAreInstalled, recoverable: Recoverable) -> None:
         super().__init__()
+        self._recoverable = recoverable
         assert config.liveness is not None
         self._core = config.liveness.core
         self._from_ns = config.liveness.after
@@ -335,19 +342,19 @@ class RolloutsEnd(Invariant):
     @on("run.unfinished")
     def _open(self, now_ns: int, fact: Any) -> None:
         since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns)
-        if fact.ends_as != "dayu.rollout_ended" or now_ns - since_ns < self._bound_ns:
+        if fact.ends_as != "dayu.rollout_ended" or now_ns - since_ns < self._bound_ns or self._recoverable.why_not():
             return
         self.evaluated += 1
         if self._waits is None:
             self.broken(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
         machines = self._installed.machines(self._waits.role)
         healthy = [machine for machine in machines if machine in self._core]
-        if len(healthy) > len(machines) // 2 + 1:
+        if len(healthy) > _quorum(self._installed.roles[self._waits.role]):
             self.broken(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 
     def at_end(self, now_ns: int) -> None:
         """Judge the versions."""
-        if now_ns < self._from_ns + self._bound_ns:
+        if now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
             return
         for machine, role in self._installed.stopped:
             if machine in self._core and now_ns - self._installed.down.get((machine, role), now_ns) >= self._bound_ns:

@@ -29,6 +29,7 @@ class HealthyOnesGoOn(Invariant):
         self._doubled: dict[Name, str] = {}
         self._started_ns: dict[Name, int] = {}
         self._streams: dict[tuple[str, int], None] = {}
+        self._drained: dict[str, None] = {}
 
     # Reasons
 
@@ -54,6 +55,17 @@ class HealthyOnesGoOn(Invariant):
         self._given_up[fact.machine] = now_ns
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
+
+    @on("operations.ordered")
+    def _operated(self, now_ns: int, fact: Any) -> None:
+        """Masters are moved away from a machine that is drained, also if it is returned before the drain has begun."""
+        if fact.action != "add":
+            self._drained[fact.machine] = None
+
+    @on("fuxi.machine_enabled")
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "drained":
+            self._drained.pop(fact.machine, None)
 
     @on("fuxi.granted")
     def _granted(self, now_ns: int, fact: Any) -> None:
@@ -87,7 +99,7 @@ class HealthyOnesGoOn(Invariant):
         """A further master of an application: the FuxiMaster that orders it must know of no living one."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
-            if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt:
+            if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:
                 self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
 
     @on("fuxi.process_ended")

@@ -30,6 +30,11 @@ class Recoverable(Invariant):
         super().__init__()
         self._members: dict[str, int] = {}
         self._blank: dict[str, dict[int, None]] = {}
+        self._outside: dict[str, str] = {}
+
+    def note_core(self, role: str, members: int, in_core: int) -> None:
+        """Note how many members of a group are in the core: a member that is replaced may move out of it."""
+        self._outside[role] = "" if 2 * in_core > members else f"{in_core} of {members} of {role} are in the core"
 
     @on("replog.members")
     def _founded(self, now_ns: int, fact: Any) -> None:
@@ -46,7 +51,7 @@ class Recoverable(Invariant):
             members = self._members.get(group, 0)
             if 2 * (members - len(lost)) <= members:
                 return f"{len(lost)} of {members} members of {group} lost their disks"
-        return ""
+        return next(filter(None, self._outside.values()), "")
 
     def settled(self, now_ns: int) -> bool:
         """It never needs the run to go on."""
@@ -160,8 +165,9 @@ class OneLeaderStays(Invariant):
     claim = "in a core that has been healthy for the bound, leaders are not elected again and again"
     when: ClassVar[When] = "liveness"
 
-    def __init__(self, config: CheckConfig) -> None:
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__()
+        self._recoverable = recoverable
         assert config.liveness is not None
         self._from_ns = config.liveness.after + config.converge
         self._quiet_ns = config.end_early.quiet if config.end_early is not None else config.converge
@@ -194,7 +200,7 @@ class OneLeaderStays(Invariant):
             return
         # One election may still follow from earlier faults, and a second one from the first.
         elections = self._elections[fact.group] = self._elections.get(fact.group, 0) + 1
-        if elections > _ELECTIONS:
+        if elections > _ELECTIONS and not self._recoverable.why_not():
             late_s = (now_ns - self._from_ns) / 1e9
             self.broken(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
 

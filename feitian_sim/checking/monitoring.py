@@ -150,12 +150,18 @@ class SilenceIsNoticed(Invariant):
         self._bound_ns = config.converge
         self._down: dict[str, int] = {}
         self._silences: dict[str, Any] = {}
+        # Machines that the operator has taken out of service: they are not watched.
+        self._out: dict[str, bool] = {}
         self._firing: dict[tuple[str, str], int] = {}
 
     @on("shennong.watched")
     def _watched(self, now_ns: int, fact: Any) -> None:
         if fact.rule_kind in _OF_SILENCE and fact.figure.startswith("machine."):
             self._silences[fact.rule] = fact
+
+    @on("operations.ordered")
+    def _operated(self, now_ns: int, fact: Any) -> None:
+        self._out[fact.machine] = fact.action != "add"
 
     @on("hardware.machine_crashed")
     def _fell(self, now_ns: int, fact: Any) -> None:
@@ -192,7 +198,8 @@ class SilenceIsNoticed(Invariant):
         parts = {subject for _, subject in self._firing}
         for machine, since_ns in self._down.items():
             rack = machine.partition("/")[0]
-            if since_ns <= before_ns and not machine.startswith("clients") and not parts & {machine, rack}:
+            is_watched = not machine.startswith("clients") and not self._out.get(machine)
+            if since_ns <= before_ns and is_watched and not parts & {machine, rack}:
                 return f"{machine} has been down since {since_ns} ns, and there is no alarm"
         late = [subject for subject in parts if subject in self._core and subject not in self._down]
         return f"{late[0]} is well and in the core, and there still is an alarm of its silence" if late else ""

@@ -210,13 +210,17 @@ class CareTaken(Fact):
 
 @fact("dayu.role_known", canonical=False, detail=True)
 class RoleKnown(Fact):
-    """A role of the platform and its machines, separated by spaces. ``at_once``: its own limit, 0 for none."""
+    """A role of the platform and its machines, separated by spaces. ``at_once``: its own limit, 0 for none.
+
+    ``has_log``: whether a majority of a group must run, and not only one.
+    """
 
     role: str
     machines: str
     is_group: bool
     keeps_majority: bool
     at_once: int
+    has_log: bool = True
 
 
 @fact("dayu.release_needs", canonical=False, detail=True)

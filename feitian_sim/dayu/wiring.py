@@ -177,7 +177,7 @@ class DayuCell:
         sim.trace(CareTaken, self._config.version, care.canary_for, care.soak, care.batch)
         for role in self.roles:
             keeps_majority, at_once = role.is_group and not care.allow_outage, care.at_once.get(role.name, 0)
-            sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once)
+            sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once, role.has_log)
         for release in self._config.releases:
             for module, version in release.needs.items():
                 sim.trace(ReleaseNeeds, release.module, release.version, module, version)

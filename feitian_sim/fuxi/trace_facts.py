@@ -242,3 +242,14 @@ class MachineBooked(Fact):
     at_master: int
     at_tubo: int
     processes: int
+
+
+@fact("fuxi.machines_status", canonical=False, detail=True)
+class MachinesStatus(Fact):
+    """At an inspection: the machines that are ``disabled`` for their marks, and those that are ``drained``, separated by
+    spaces. The times are ``fuxi.disable.back_after`` and ``fuxi.drain``."""
+
+    disabled: str
+    drained: str
+    back_after_ns: int
+    drain_ns: int

@@ -23,11 +23,12 @@ from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.sampling import Sampling
 from feitian_sim.fuxi.operator import FuxiOperator
 from feitian_sim.fuxi.packages.pangu_source import package_path
-from feitian_sim.fuxi.ports import FIRST_CLIENT_PORT, MASTER_ROLE
+from feitian_sim.fuxi.ports import FIRST_CLIENT_PORT, MASTER_ROLE, TUBO_ROLE
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.scheduler.scheduler import Place, Scheduler
 from feitian_sim.fuxi.service.application import ServiceApplication
 from feitian_sim.fuxi.service.shared import ServiceCell
+from feitian_sim.fuxi.trace_facts import MachinesStatus
 from feitian_sim.fuxi.tubo.environment import TuboParts
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Owner
@@ -37,6 +38,7 @@ from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
+from feitian_sim.runtime.status_facts import WorkersStatus
 
 #: Parts of the scheduler that may be classes of the user's own.
 _POLICIES = ("fairness", "machine_choice", "preemption")
@@ -86,6 +88,16 @@ class FuxiCell:
         sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
         sim.probes.append(sampling.sample)
         sim.final_probes += (sampling.show_books, sampling.tell_open)
+        context.at_inspection.append(self._tell_status)
+
+    def _tell_status(self) -> None:
+        term, config = self.active_master.term, self.config
+        known = term.core.context.machines if term is not None else ()
+        up = " ".join([one.name for one in known if one.standing == "up"])
+        self._sim.emit(WorkersStatus(TUBO_ROLE, MASTER_ROLE, up, config.heartbeat.every, config.heartbeat.timeout))
+        disabled = " ".join([one.name for one in known if one.why == "marks"])
+        drained = " ".join([one.name for one in known if one.drained])
+        self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain))
 
     def _jobs_and_services(self, context: CellContext) -> Kinds:
         config = self.config

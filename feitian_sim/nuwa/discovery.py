@@ -7,9 +7,10 @@ reads the list once, watches it, and reports each change to them.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from functools import partial
+from typing import Protocol
 
 from feitian_sim.kernel import Owner
 from feitian_sim.nuwa.client import NuwaClient
@@ -23,6 +24,21 @@ Listener = Callable[[tuple[str, ...]], object]
 def directory_of(service: str) -> str:
     """The directory in which the servers of a service register."""
     return f"{SERVICES}{service}/"
+
+
+class NamedService(Protocol):
+    """A service with a name, as the simulation itself sees it."""
+
+    #: How long a dead server stays registered.
+    session_ns: int
+
+    def candidates(self) -> Sequence[str]:
+        """The machines of its living processes."""
+        ...
+
+    def addresses(self) -> Sequence[str]:
+        """The addresses to which its name should lead."""
+        ...
 
 
 class Registration:
@@ -74,6 +90,11 @@ class Resolver:
         #: The cell whose services it knows.
         self.cell = cell
         self._services: dict[str, Followed] = {}
+
+    @property
+    def followed(self) -> dict[str, tuple[str, ...]]:
+        """The known addresses of each service that processes of the machine use."""
+        return {service: one.addresses for service, one in self._services.items()}
 
     def use(self, client: NuwaClient) -> None:
         """Use another session, which is open, from now on."""

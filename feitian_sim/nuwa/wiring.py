@@ -16,7 +16,7 @@ from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.commands import Command, Create, OpenSession
 from feitian_sim.nuwa.config import NuwaConfig
-from feitian_sim.nuwa.discovery import SERVICES
+from feitian_sim.nuwa.discovery import SERVICES, NamedService, directory_of
 from feitian_sim.nuwa.facts import SessionExpired
 from feitian_sim.nuwa.heartbeat_elision import HeartbeatElision
 from feitian_sim.nuwa.messages import Servers
@@ -65,6 +65,8 @@ class NuwaCell:
         self._clients = 0
         self._old_clients: list[NuwaClient] = []
         self._agents: dict[int, Agent] = {}
+        #: The services of the platform, by their names.
+        self.named: dict[str, NamedService] = {}
         #: Whether sessions and watches are made by messages. Until the cell starts, they have been there since before
         #: time 0; on bare machines none has.
         self.started = all(machine.is_bare for machine in machines)
@@ -127,6 +129,17 @@ class NuwaCell:
         Others may have it only in their logs, and learn that it was chosen when there is a leader again.
         """
         return self.leader or max(self.servers, key=lambda server: server.state.zxid)
+
+    def listed(self, service: str) -> list[str]:
+        """The addresses that are registered under the name of a service."""
+        nodes, directory = self.most_advanced.state.tree.nodes, directory_of(service)
+        names = nodes[directory].children if directory in nodes else ()
+        return [nodes[directory + name].value.decode() for name in names]
+
+    @property
+    def agents(self) -> Sequence[Agent]:
+        """The agents that have been started."""
+        return tuple(self._agents.values())
 
     def _tell_abandoned(self) -> None:
         """Report sessions without a client that have not expired yet."""

@@ -292,3 +292,11 @@ class BlocksOpened(Fact):
     holder: str
     path: str
     is_new: bool
+
+
+@fact("pangu.drain_status", canonical=False, detail=True)
+class DrainStatus(Fact):
+    """At an inspection: the most servers that a chunk or a stripe needs, and how long an empty machine stays on."""
+
+    width: int
+    linger_ns: int

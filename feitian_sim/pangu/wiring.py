@@ -17,7 +17,7 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu import dataset as datasets
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.repair_batch_runner import BundleRunner
-from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, ChunkServer
+from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, CHUNK_SERVER_ROLE, ChunkServer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.columns import Column, picked
@@ -39,10 +39,12 @@ from feitian_sim.pangu.placement.policy import Servers
 from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.survey import survey
+from feitian_sim.pangu.trace_facts import DrainStatus
 from feitian_sim.replog import Group
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
 from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.runtime.status_facts import WorkersStatus
 
 _FIRST_CLIENT_PORT = 20_000
 #: Of clients inside other processes, of which there may be many.
@@ -100,7 +102,18 @@ class PanguCell:
         self._preload()
         context.daemons += self.daemons
         context.leaders[MASTER_ROLE] = self._leading_machine
+        context.at_inspection.append(self._tell_status)
         context.at_end += [self.truth.tell_chunks, self.truth.tell_masters]
+
+    def _tell_status(self) -> None:
+        core, config, machines = self.masters.core, self._config, self._datacenter.machines
+        alive, retired, beat = "", "", config.heartbeat
+        if core is not None:
+            view, roster = core.context.view, core.context.state.roster
+            alive = " ".join([one.name for one in machines if view.alive[one.index]])
+            retired = " ".join([one.name for one in machines if roster.mode(one.index) == "retired"])
+        self._sim.emit(WorkersStatus(CHUNK_SERVER_ROLE, MASTER_ROLE, alive, beat.every, beat.timeout, retired))
+        self._sim.emit(DrainStatus(config.code.width if config.code else config.replicas, config.drain.linger))
 
     def _leading_machine(self) -> str | None:
         machine = self.masters.machine

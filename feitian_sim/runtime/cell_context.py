@@ -57,6 +57,8 @@ class CellContext:
         self.at_start: list[Callable[[], object]] = []
         #: Called at the end of a run that is checked, to emit facts about the last state.
         self.at_end: list[Callable[[], object]] = []
+        #: Called at each inspection of a run that is checked, to emit facts about the present state.
+        self.at_inspection: list[Callable[[], object]] = []
         #: By role: moves what users have on a machine's process of this role elsewhere, before the process is stopped.
         self.vacating: dict[str, Vacate] = {}
         #: Makes the roster of a process.

@@ -78,6 +78,11 @@ class Candidacy:
         """Whether the process is elected, as the first one is at time 0."""
         return self.candidate.holds
 
+    @property
+    def address(self) -> str:
+        """The address of the process; empty when it is dead."""
+        return self._endpoint.address if self._owner.alive else ""
+
     def announce(self) -> None:
         """Register the leader's address: it serves from now on."""
         if self._sim.now:
@@ -117,6 +122,9 @@ class LeaderElection:
         self.directory = directory
         self.session_ns = session_ns
         self._candidacies: list[Candidacy] = []
+        # The last candidacy of each machine.
+        self._latest: dict[str, Candidacy] = {}
+        cell.named[service] = self
         #: The time without a leader.
         self.vacancy = Vacancy(sim, service, OfficeVacant)
         #: Address of the process that was elected before time 0; empty if there was none.
@@ -132,11 +140,20 @@ class LeaderElection:
     ) -> Candidacy:
         """Make a process a candidate. ``on_deposed`` is called in time: before another process can be elected."""
         candidacy = Candidacy(self._sim, self._cell, self, owner, endpoint, on_elected, on_deposed)
+        self._latest[endpoint.machine.name] = candidacy
         if self._cell.started:
             candidacy.enter()
         else:
             self._enter_before_start(candidacy, endpoint)
         return candidacy
+
+    def candidates(self) -> list[str]:
+        """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
+        return [machine for machine, one in self._latest.items() if one.address]
+
+    def addresses(self) -> list[str]:
+        """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
+        return [one.address for one in self._latest.values() if one.address and one.is_leader]
 
     def directory_on(self, machine: Machine) -> LeaderDirectory:
         """The directory from which the processes of ``machine`` learn the leader's address."""

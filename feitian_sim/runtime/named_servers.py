@@ -21,12 +21,13 @@ class NamedServers:
     def __init__(self, nuwa: NuwaCell, service: str, session_ns: int) -> None:
         self._nuwa = nuwa
         self._service = service
-        self._session_ns = session_ns
+        self.session_ns = session_ns
         # The present session of each server.
         self._sessions: dict[ServerProcess, NuwaClient] = {}
         # The servers that have been registered since before time 0, by their names in the list.
         self._first: dict[str, str] = {}
         nuwa.make(directory_of(service))
+        nuwa.named[service] = self
 
     def add(self, process: ServerProcess) -> None:
         """Keep a server registered from its next start on."""
@@ -35,7 +36,7 @@ class NamedServers:
     def _register(self, process: ServerProcess) -> None:
         machine, owner = process.machine, process.owner
         entry = machine.name.replace("/", ".")
-        client = self._nuwa.client(owner, machine, f"{self._service}@{machine.name}", timeout_ns=self._session_ns)
+        client = self._nuwa.client(owner, machine, f"{self._service}@{machine.name}", timeout_ns=self.session_ns)
         client.on_over.append(lambda: self._register(process) if owner.alive and process in self._sessions else None)
         self._sessions[process] = client
         if self._nuwa.started:
@@ -50,6 +51,14 @@ class NamedServers:
         client = self._sessions.pop(process, None)
         if client is not None:
             client.close()
+
+    def candidates(self) -> list[str]:
+        """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
+        return [process.machine.name for process in self._sessions if process.alive]
+
+    def addresses(self) -> list[str]:
+        """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
+        return [process.address for process in self._sessions if process.alive]
 
     def resolver(self, machine: Machine) -> NameResolver:
         """The resolver of a machine, which knows the servers."""

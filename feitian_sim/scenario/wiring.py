@@ -48,6 +48,7 @@ from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
 from feitian_sim.scenario.batched_limits import check_memory
 from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.early_stop import evidence
+from feitian_sim.scenario.inspection import Inspections
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
@@ -108,6 +109,8 @@ class Platform:
     left_out: tuple[str, ...] = ()
     # The number of events after which the heap is next moved into huge pages.
     _huge_pages_at = EVENTS_BETWEEN
+    # In the second phase of a check.
+    _inspections: Inspections | None = None
 
     def __init__(
         self,
@@ -138,9 +141,10 @@ class Platform:
         if scenario.check is not None and scenario.check.liveness is not None:
             # After the faults that end at that instant.
             self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
+        renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration)
         if scenario.coordination is not None:
             # Without Nuwa there is no authority, and capabilities cannot be renewed.
-            self.authorizer.on_hold.append(Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration).hold)
+            self.authorizer.on_hold.append(renewals.hold)
         self.kuafu = Kuafu(self.sim, self.datacenter, self.authorizer, scenario.kuafu)
         # After Kuafu: its proxies belong to the base system of a machine, by which the others are installed.
         for name in bare_machines(scenario):
@@ -156,6 +160,9 @@ class Platform:
             data_file=lambda name: find_data_file(name, loaded.base_dir, loaded.data_dirs),
         )
         self.cell = self.context.cell
+        self.context.at_inspection.append(renewals.tell_due)
+        if scenario.check is not None and scenario.check.liveness is not None:
+            self._inspections = Inspections(self.context, scenario.check, scenario.duration)
         # Before anything is placed: machines that are to be added later hold nothing of the dataset.
         planned = operations.prepare(self.sim, self.datacenter, scenario.operations, roles(scenario))
         if DAYU.name in configs:
@@ -299,14 +306,20 @@ class Platform:
     def _runs_on_to(self, time_ns: int) -> bool:
         """Run to this time; False when the run was over before."""
         while self._evidence is not None and (look_ns := self._evidence.next_look_ns(self.sim.now)) < time_ns:
-            self.sim.run_until(look_ns)
+            self._run_until(look_ns)
             if self._evidence.is_enough(look_ns):
                 return False
-        self.sim.run_until(time_ns)
+        self._run_until(time_ns)
         if self.sim.event_count >= self._huge_pages_at:
             self._huge_pages_at = self.sim.event_count + EVENTS_BETWEEN
             use_huge_pages()
         return not self.sim.ended_because
+
+    def _run_until(self, time_ns: int) -> None:
+        while self._inspections is not None and self._inspections.next_ns <= time_ns and not self.sim.ended_because:
+            self.sim.run_until(self._inspections.next_ns)
+            self._inspections.inspect()
+        self.sim.run_until(time_ns)
 
     def _sample(self) -> None:
         for probe in self.sim.probes:
@@ -361,6 +374,10 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     features = [feature for one in there for feature in one.features(configs[one.name], configs)]
     # By the names of subsystems, features and kinds of load an invariant knows whether it has anything to judge.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
+    if scenario.operations:
+        parts += ("operations",)
+    if scenario.zhongkui.lifetime - scenario.zhongkui.renew_before < scenario.duration:
+        parts += ("renewals",)
     return Checker(scenario.check, facts, parts, [invariant for one in there for invariant in one.invariants])
 
 

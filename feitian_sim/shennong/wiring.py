@@ -13,6 +13,7 @@ from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.heartbeats import BeatTimes, Heartbeats
+from feitian_sim.runtime.status_facts import WorkersStatus
 from feitian_sim.shennong import analysis, master, monitor
 from feitian_sim.shennong.agent import AgentServer, reporting_of
 from feitian_sim.shennong.analysis import AnalysisServer
@@ -93,6 +94,13 @@ class ShennongCell:
         self._subscribers = subscribers
         self._first = self._prepare_nuwa()
         context.at_start.append(self._begin)
+        context.at_inspection.append(self._tell_status)
+
+    def _tell_status(self) -> None:
+        term = self.active_master.term
+        known = term.agents if term is not None else {}
+        names = " ".join([one.machine.name for one in self.agents if known.get(one.machine.name) == one.incarnation])
+        self._context.sim.emit(WorkersStatus(AGENT_ROLE, MASTER_ROLE, names, _BEAT_NS, 0))
 
     def _prepare_nuwa(self) -> dict[str, Subscription]:
         """The files that have been there since before time 0. The result: the subscriptions of the first leaders."""

@@ -1,13 +1,13 @@
 # yaml-language-server: $schema=../../feitian.schema.json
 name: check-services
-question: Does a partition of a service ever have two owners, whatever goes wrong with workers, masters, clocks and the network?
+question: Does a partition of a service ever have two owners, or none for long, whatever goes wrong with workers, masters, clocks and the network?
 description: >-
   For `feitian check`: a service of three workers, whose partitions are split, moved and merged all the time, on six
   machines. Leases are short, so that a seed sees them run out, and masters change, within seconds. Writes are in log files
   of Pangu, which lose servers too.
 seed: 1
-duration: 24s
-sample_every: 24s
+duration: 30s
+sample_every: 30s
 
 cluster:
   racks: 3
@@ -42,7 +42,7 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s}
+  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
   services: {lease: 2500ms, renew_every: 400ms, session: 1200ms, gather: 3s, look_every: 500ms, settle: 1s}
 
 load:
@@ -50,7 +50,7 @@ load:
     name: users
     arrival: {kind: poisson, rate: 40/s}
     warm: 3s
-    stop: 20s
+    stop: 24500ms
     popularity: {kind: zipf, exponent: 1}
     writes: 0.5
     deadline: 5s
@@ -69,5 +69,5 @@ load:
 check:
   profile: swarm
   faults_until: 16s
-  converge: 6s
+  converge: 8s
   budget: {servers_down: 1, disks_lost: 0}

@@ -56,7 +56,7 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s}
+  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
     renew_every: 400ms

@@ -99,5 +99,6 @@ JUSTIFIED: dict[str, str] = {
     "PG9": "of a chunk of which nobody holds what the master names, PG3 says before, in the same breath, that it has not come "
     "back; this one judges those as well that were closed too short a while ago for PG3",
     "ZG2": "ZG6 judges the same call at the server, before the attacker has its answer; this one needs no model of rights",
+    "core": "finds nothing by itself: it says which machines are healthy, and what runs on them",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",
 }  # fmt: skip

@@ -9,6 +9,7 @@ from feitian_sim.fuxi.appmaster.application import ApplicationHost
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.service.description import ServiceDescription
+from feitian_sim.fuxi.service.facts import ServiceWanted
 from feitian_sim.fuxi.service.service_server import ServiceServer
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.kernel import ScenarioError
@@ -27,6 +28,8 @@ class ServiceApplication:
         """Start a ServiceMaster in its new process."""
         service: ServiceDescription = host.start.description
         server = self.servers[host.start.app] = ServiceServer(host, self.cell, service, _vectors(service, host.config))
+        for unit, role in enumerate(service.roles.values(), 1):
+            host.sim.trace(ServiceWanted, host.start.app, unit, role.instances, service.partitions is not None)
         server.start()
 
     def refusal(self, description: Any, config: FuxiConfig) -> str:

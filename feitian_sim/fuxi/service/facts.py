@@ -141,3 +141,13 @@ class KeysRead(Fact):
     high: str
     token: int
     counts: str
+
+
+@fact("fuxi.service_wanted", canonical=False, detail=True)
+class ServiceWanted(Fact):
+    """A master of a service has started, and is to keep ``instances`` workers of the role with this ``unit``."""
+
+    app: str
+    unit: int
+    instances: int
+    has_partitions: bool

@@ -1,15 +1,15 @@
 name: check-services
-question: Does a partition of a service ever have two owners, whatever goes wrong with workers, masters, 
-  clocks and the network?
+question: Does a partition of a service ever have two owners, or none for long, whatever goes wrong with 
+  workers, masters, clocks and the network?
 description: 'For `feitian check`: a service of three workers, whose partitions are split, moved and merged all
   the time, on six machines. Leases are short, so that a seed sees them run out, and masters change, within seconds.
   Writes are in log files of Pangu, which lose servers too.'
 seed: 1
 runs: 1
-duration: 24s
+duration: 30s
 warmup: 0s
 warmup_rule: given
-sample_every: 24s
+sample_every: 30s
 cluster:
   racks: 3
   machines_per_rack: 2
@@ -112,6 +112,7 @@ nuwa:
     accept_cpu: 5us
     replay_cpu: 10us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -137,6 +138,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -199,6 +204,7 @@ fuxi:
   retry: 200ms
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 7600MB
@@ -229,7 +235,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -299,7 +305,7 @@ load:
     kind: poisson
     rate: 40.0/s
   ramp: 0s
-  stop: 20s
+  stop: 24500ms
   max_in_flight: 10000
   kind: fuxi-service
   service:
@@ -321,6 +327,7 @@ load:
         service: 4ms
         program: ''
         priority: 0
+        spread: false
     partitions:
       role: ''
       keys: 600
@@ -348,11 +355,13 @@ operations: []
 check:
   profile: swarm
   faults_until: 16s
-  converge: 6s
+  converge: 8s
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

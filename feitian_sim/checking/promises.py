@@ -1,0 +1,102 @@
+"""Promises: the base of liveness invariants that are judged at inspections, and the health of the core.
+
+At each inspection an invariant lists what it still waits for. A promise is broken when it was open at every inspection
+for the whole bound. So a process that restarts, or a partition that moves, raises no alarm. Work that takes long has its
+progress in its key: each step begins a new promise.
+"""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Hashable, Iterator
+from typing import Any, ClassVar, NamedTuple
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
+
+
+class Open(NamedTuple):
+    """An open promise. ``grace_ns``: the time beyond the bound that the timers of its mechanism may take."""
+
+    key: Hashable
+    text: str
+    grace_ns: int = 0
+
+
+class Core(Invariant):
+    """The core at the last inspection: its machines, and the status of each role; used by other invariants."""
+
+    id = "core"
+    needs = ("nuwa", "dayu")
+    is_built_on = True
+    claim = "the core is healthy while a majority of each replicated log runs in it"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self.machines = dict.fromkeys(config.liveness.core)
+        self.healed_ns = config.liveness.after
+        self.bound_ns = config.converge
+        self.roles: dict[str, Any] = {}
+        self._recoverable = recoverable
+
+    @on("runtime.role_status")
+    def _role(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        self.roles[fact.role] = fact
+        if fact.is_quorum:
+            self._recoverable.note_core(fact.role, len(fact.installed.split()), len(self.among(fact.installed)))
+
+    def among(self, machines: str) -> list[str]:
+        """Those of these machines, separated by spaces, that are in the core."""
+        return [one for one in machines.split() if one in self.machines]
+
+    def running(self, role: str) -> list[str]:
+        """The machines of the core on which a role runs."""
+        return self.among(self.roles[role].running) if role in self.roles else []
+
+    def can_lead(self, *roles: str) -> bool:
+        """Whether each of these roles that the platform has runs in the core."""
+        return all(self.running(role) for role in roles if role in self.roles)
+
+    @property
+    def is_healthy(self) -> bool:
+        """Whether a majority of each replicated log runs in the core, with its disks. Otherwise nothing is promised."""
+        quorums = [one for one in self.roles.values() if one.is_quorum]
+        have_majorities = all(2 * len(self.running(one.role)) > len(one.installed.split()) for one in quorums)
+        return have_majorities and not self._recoverable.why_not()
+
+
+class Promises(Invariant, ABC):
+    """A liveness invariant whose promises may not stay open for the bound."""
+
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__()
+        self.core = core
+        self._since_ns: dict[Hashable, int] = {}
+        self._is_settled = False
+
+    @abstractmethod
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The promises that are open now. Counts in ``evaluated`` what it has looked at."""
+
+    def overdue(self, now_ns: int, promise: Open, text: str) -> None:
+        """A promise has been open for too long."""
+        self.broken(now_ns, text)
+
+    @on("run.inspected")
+    def _inspected(self, now_ns: int, fact: Any) -> None:
+        before, self._since_ns, self._is_settled = self._since_ns, {}, True
+        for promise in self.open(now_ns) if self.core.is_healthy else ():
+            since_ns = self._since_ns[promise.key] = before.get(promise.key, now_ns)
+            due_ns = since_ns + self.core.bound_ns + promise.grace_ns
+            self._is_settled &= due_ns > fact.end_ns
+            if due_ns <= now_ns:
+                self.overdue(now_ns, promise, f"{promise.text}, for {(now_ns - since_ns) / 1e9:.1f} s in a healthy core")
+
+    def settled(self, now_ns: int) -> bool:
+        """At the last inspection no promise was open that could be overdue before the end of the scenario."""
+        return self._is_settled

@@ -1,0 +1,159 @@
+"""Liveness invariants of all servers: they serve, have a leader, are registered with it, and are found by their name."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.promises import Core, Open, Promises
+
+
+def _machine_of(address: str) -> str:
+    return address.removeprefix("tcp://").rpartition(":")[0]
+
+
+class WorkersRegister(Promises):
+    """RG1: chunk servers, Tubos and agents of Shennong, as they and their leader see it."""
+
+    id = "RG1"
+    needs = ("pangu", "fuxi", "shennong")
+    claim = "with a healthy core, each worker that runs is registered with its leader, and each dead one is declared dead"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._workers: dict[str, Any] = {}
+
+    @on("runtime.workers_status")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self._workers[fact.role] = fact
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """Workers and leaders that disagree with what runs."""
+        core = self.core
+        for role, workers in self._workers.items():
+            if not core.can_lead(workers.leader_role):
+                continue
+            status, registered = core.roles[role], workers.registered.split()
+            serving, running, retired = status.serving.split(), status.running.split(), workers.retired.split()
+            for machine in core.running(role):
+                self.evaluated += 1
+                if (machine not in registered or machine not in serving) and machine not in retired:
+                    text = f"{role} on {machine} runs and is not registered with the {workers.leader_role}"
+                    yield Open((role, machine), text, workers.every_ns)
+            for machine in registered if workers.timeout_ns else ():
+                if machine not in running and machine not in retired:
+                    text = f"{role} on {machine} is dead, and the {workers.leader_role} counts it as alive"
+                    yield Open((role, machine, "dead"), text, workers.timeout_ns)
+
+
+class LeadersServe(Promises):
+    """RG2: elections and recoveries end, in each service."""
+
+    id = "RG2"
+    needs = ("nuwa",)
+    claim = "with a healthy core, each elected role has a leader that serves, and each member of a log follows it"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._session_ns: dict[str, int] = {}
+
+    @on("runtime.name_status")
+    def _named(self, now_ns: int, fact: Any) -> None:
+        self._session_ns[fact.service] = fact.session_ns
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """Roles without a leader, and members without one."""
+        for role, status in self.core.roles.items():
+            running = self.core.running(role) if status.is_elected else []
+            self.evaluated += bool(running)
+            if running and not status.leader:
+                # A dead leader stays elected until its session ends.
+                grace_ns = self._session_ns.get(role.partition(".")[0], 0)
+                yield Open(role, f"no {role} leads, and it runs on {' '.join(running)}", grace_ns)
+            for machine in running if status.is_quorum else ():
+                if machine not in status.serving.split():
+                    yield Open((role, machine), f"{role} on {machine} runs and follows no leader")
+
+
+class NamesLeadToServers(Promises):
+    """RG3: NW16 and KF7 for the services of the platform itself."""
+
+    id = "RG3"
+    needs = ("nuwa",)
+    claim = "with a healthy core, the name of a service leads to its servers and no others, in Nuwa and on each machine"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._names: dict[str, Any] = {}
+        self._known: dict[str, list[tuple[str, str]]] = {}
+
+    @on("runtime.name_status")
+    def _named(self, now_ns: int, fact: Any) -> None:
+        self._names[fact.service] = fact
+        self._known[fact.service] = [("Nuwa", fact.listed)]
+
+    @on("runtime.name_known")
+    def _resolved(self, now_ns: int, fact: Any) -> None:
+        if fact.machine in self.core.machines:
+            self._known[fact.service].append((fact.machine, fact.addresses))
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """Servers of the core that are not listed, and listed ones that do not serve."""
+        core = self.core
+        for service, name in self._names.items():
+            servers = name.servers.split()
+            if not servers and core.among(name.candidates):
+                yield Open(service, f"no server of {service} is elected, of {name.candidates}", name.session_ns)
+            wanted = [one for one in servers if _machine_of(one) in core.machines]
+            for knower, addresses in self._known[service]:
+                self.evaluated += 1
+                listed = addresses.split()
+                for address in wanted:
+                    if address not in listed:
+                        text = f"{knower} does not list {address} under {service}"
+                        yield Open((service, knower, address), text, name.session_ns)
+                for address in listed:
+                    if address not in servers:
+                        text = f"{knower} lists {address} under {service}, which is not its server"
+                        yield Open((service, knower, address, "stale"), text, name.session_ns)
+
+
+class NodesComeBack(Promises):
+    """DY6: the repair of offline nodes ends; DY1 judges the versions that they run."""
+
+    id = "DY6"
+    needs = ("dayu",)
+    claim = "with a healthy core, a machine that was away is brought up to date, and Dayu counts it as back"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        # By machine that is away: its installations since.
+        self._away: dict[str, int] = {}
+
+    @on("dayu.node_away")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        self._away[fact.machine] = 0
+
+    @on("dayu.installed")
+    def _installed(self, now_ns: int, fact: Any) -> None:
+        if fact.machine in self._away and not fact.error:
+            self._away[fact.machine] += 1
+
+    @on("dayu.node_back", "hardware.machine_switched_off")
+    def _back(self, now_ns: int, fact: Any) -> None:
+        self._away.pop(fact.machine, None)
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """Machines of the core that count as away, unless their server of a group may not be stopped."""
+        core = self.core
+        self.evaluated += 1
+        nodes = core.running("dayu.node")
+        for machine, steps in self._away.items():
+            if machine in nodes and core.can_lead("dayu.source") and not self._is_needed(machine):
+                yield Open((machine, steps), f"{machine} answers, and Dayu counts it as away")
+
+    def _is_needed(self, machine: str) -> bool:
+        """Whether a group would lose its majority in the core without this machine."""
+        groups = [(self.core.running(one.role), one) for one in self.core.roles.values() if one.is_elected]
+        return any(machine in up and 2 * (len(up) - 1) <= len(one.installed.split()) for up, one in groups)

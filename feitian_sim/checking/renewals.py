@@ -1,0 +1,137 @@
+"""Liveness invariants of what must be renewed: capabilities, the keys that machines know, leases and sessions."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, ClassVar
+
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.promises import Core, Open, Promises
+
+_AUTHORITY = "zhongkui.authority"
+#: The deadline of the authority's news, and its first pause.
+_NEWS_NS = 3_000_000_000
+
+
+class CapabilitiesAreRenewed(Promises):
+    """ZG8: renewals."""
+
+    id = "ZG8"
+    needs = ("nuwa",)
+    surely_with = ("renewals",)
+    claim = "with a healthy core, each process whose capabilities are due for renewal gets new ones, unless it is barred"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._due: list[Any] = []
+        self._due_at_ns = 0
+        self._revoked: dict[str, None] = {}
+
+    @on("zhongkui.revoked")
+    def _barred(self, now_ns: int, fact: Any) -> None:
+        self._revoked[fact.subject] = None
+
+    @on("zhongkui.issued")
+    def _issued(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        self._revoked.pop(fact.subject, None)
+
+    @on("zhongkui.renewal_due")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        if now_ns != self._due_at_ns:
+            self._due, self._due_at_ns = [], now_ns
+        self._due.append(fact)
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The renewals that are due on machines of the core."""
+        for due in self._due if now_ns == self._due_at_ns and self.core.running(_AUTHORITY) else ():
+            if due.machine in self.core.machines and due.subject not in self._revoked:
+                text = f"{due.subject} on {due.machine} has not renewed what expires at {due.expires_ns / 1e9:.1f} s"
+                yield Open((due.machine, due.subject, due.expires_ns), text, due.retry_ns)
+
+
+class NewsArrive(Promises):
+    """ZG9: changes of keys, and revocations."""
+
+    id = "ZG9"
+    needs = ("nuwa",)
+    surely_with = ("key-rotation",)
+    claim = "with a healthy core, each machine learns of every change of keys and every revocation"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        # When each version was made, from version 1 on; and the version that each machine knows.
+        self._made_ns: list[int] = []
+        self._known: dict[str, int] = {}
+
+    @on("zhongkui.key_rotated", "zhongkui.revoked")
+    def _changed(self, now_ns: int, fact: Any) -> None:
+        self._made_ns.append(now_ns)
+
+    @on("zhongkui.news_heard")
+    def _heard(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        self._known[fact.machine] = fact.version
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The machines of the core that know an old version."""
+        for machine in self.core.running("zhongkui.agent") if self._made_ns and self.core.running(_AUTHORITY) else ():
+            known = self._known.get(machine, 0)
+            if known < len(self._made_ns):
+                # The authority doubles its pauses, so the next one is about as long as all before.
+                grace_ns = max(0, self.core.healed_ns - self._made_ns[-1]) + _NEWS_NS
+                yield Open((machine, known), f"{machine} knows version {known} of {len(self._made_ns)}", grace_ns)
+
+
+class LeasesAreRenewed(Invariant):
+    """RN1: a lease that is not renewed may do no lasting harm, since what was lost is taken anew again and again."""
+
+    id = "RN1"
+    needs = ("nuwa",)
+    claim = "in a core that has been healthy for the bound, no lease, session or registration of a living process expires"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__()
+        self._core = core
+        # The last disturbance: a fault, an upgrade, a lack of leaders, or one outside of the core.
+        self._calm_ns = core.healed_ns
+
+    @on("faults.started", "faults.ended", "dayu.process_stopped", "hardware.machine_switched_off")
+    def _disturbed(self, now_ns: int, fact: Any) -> None:
+        self._calm_ns = max(self._calm_ns, now_ns)
+
+    @on("run.inspected")
+    def _inspected(self, now_ns: int, fact: Any) -> None:
+        core = self._core
+        if not core.is_healthy or any(one.leader and one.leader not in core.machines for one in core.roles.values()):
+            self._calm_ns = now_ns
+        self.evaluated += now_ns >= self._calm_ns + core.bound_ns
+
+    @on("fuxi.partition_unloaded")
+    def _unloaded(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "lease" and fact.machine in self._core.machines:
+            self._expired(now_ns, f"the lease of worker {fact.worker} of {fact.app} on {fact.machine}")
+
+    @on("fuxi.machine_lost")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        if fact.machine in self._core.running("fuxi.tubo"):
+            self._expired(now_ns, f"the registration of the Tubo on {fact.machine}")
+
+    @on("pangu.server_dead")
+    def _dead(self, now_ns: int, fact: Any) -> None:
+        if fact.server in self._core.running("pangu.chunkserver"):
+            self._expired(now_ns, f"the registration of the chunk server on {fact.server}")
+
+    @on("nuwa.session_lost")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "expired" and fact.owner.rpartition("@")[2].partition("#")[0] in self._core.machines:
+            self._expired(now_ns, f"the session of {fact.owner}")
+
+    def _expired(self, now_ns: int, what: str) -> None:
+        if now_ns >= self._calm_ns + self._core.bound_ns:
+            self.broken(now_ns, f"{what} expired, {(now_ns - self._calm_ns) / 1e9:.1f} s after the last disturbance")
+
+    def settled(self, now_ns: int) -> bool:
+        """It is judged by the seeds that run to their end."""
+        return True

@@ -1,0 +1,71 @@
+"""Facts of inspections: the status of roles and names in the second phase of a check. For checkers only.
+
+Lists of machines and of addresses are separated by spaces.
+"""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import Fact, fact
+
+
+@fact("runtime.role_status", canonical=False, detail=True)
+class RoleStatus(Fact):
+    """The machines on which a role is ``placed``, is ``installed``, is ``running``, and is ``serving``.
+
+    ``leader``: the machine of its leader, empty while it has none. ``is_quorum``: whether a majority of it must run.
+    """
+
+    role: str
+    placed: str
+    installed: str
+    running: str
+    serving: str
+    is_elected: bool
+    leader: str
+    is_quorum: bool
+
+
+@fact("runtime.workers_status", canonical=False, detail=True)
+class WorkersStatus(Fact):
+    """The machines whose process of a role the leader of ``leader_role`` counts as registered and alive.
+
+    ``every_ns``: the period of their heartbeats. ``timeout_ns``: the silence after which one is declared dead; 0: never.
+    """
+
+    role: str
+    leader_role: str
+    registered: str
+    every_ns: int
+    timeout_ns: int
+    #: Machines that have left the service for good, and may still run.
+    retired: str = ""
+
+
+@fact("runtime.name_status", canonical=False, detail=True)
+class NameStatus(Fact):
+    """The addresses to which the name of a service should lead, and those that Nuwa lists.
+
+    ``candidates``: the machines of the living processes that could serve. ``session_ns``: how long a dead one stays.
+    """
+
+    service: str
+    candidates: str
+    servers: str
+    listed: str
+    session_ns: int
+
+
+@fact("runtime.name_known", canonical=False, detail=True)
+class NameKnown(Fact):
+    """The addresses that the resolver of a machine has for a service that its processes use."""
+
+    machine: str
+    service: str
+    addresses: str
+
+
+@fact("run.inspected", canonical=False, detail=True)
+class Inspected(Fact):
+    """All facts of an inspection have been published. ``end_ns``: the end of the scenario."""
+
+    end_ns: int

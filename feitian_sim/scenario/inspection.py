@@ -1,0 +1,75 @@
+"""Inspections: in the second phase of a check the status of the platform is published at regular times.
+
+Liveness invariants find in them what stays wrong for the whole bound (:mod:`feitian_sim.checking.promises`). An
+inspection only reads, between two events, so it does not change the run.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.hardware import Daemon
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.runtime.status_facts import Inspected, NameKnown, NameStatus, RoleStatus
+
+#: Inspections within the bound. What fails only now and then is hardly ever wrong in all of them.
+_PER_BOUND = 8
+
+
+class Inspections:
+    """The inspections of one run, from the time at which its core is healed."""
+
+    def __init__(self, context: CellContext, config: CheckConfig, end_ns: int) -> None:
+        assert config.liveness is not None
+        self._context = context
+        self._end_ns = end_ns
+        self._every_ns = -(-config.converge // _PER_BOUND)
+        #: The time of the next inspection.
+        self.next_ns = config.liveness.after
+
+    def inspect(self) -> None:
+        """Publish the status of roles, of names, and what the subsystems add."""
+        context = self._context
+        self.next_ns += self._every_ns
+        self._tell_roles()
+        nuwa = context.find(NuwaCell)
+        if nuwa is not None:
+            self._tell_names(nuwa)
+        for tell in context.at_inspection:
+            tell()
+        context.sim.emit(Inspected(self._end_ns))
+
+    def _tell_roles(self) -> None:
+        context = self._context
+        roles: dict[str, list[Daemon]] = {}
+        for machine in (*context.datacenter.machines, *context.datacenter.client_machines):
+            for daemon in machine.daemons:
+                roles.setdefault(daemon.role, []).append(daemon)
+        for role, daemons in roles.items():
+            running = [one for one in daemons if one.alive]
+            installed = _machines(one for one in daemons if one.release is not None)
+            machines = _machines(daemons), installed, _machines(running), _machines(_serving(running))
+            leader = context.leaders.get(role)
+            leads = (leader() or "") if leader is not None else ""
+            context.sim.emit(RoleStatus(role, *machines, leader is not None, leads, role in context.quorums))
+
+    def _tell_names(self, nuwa: NuwaCell) -> None:
+        emit = self._context.sim.emit
+        for service, named in nuwa.named.items():
+            lists = named.candidates(), named.addresses(), nuwa.listed(service)
+            candidates, servers, listed = (" ".join(one) for one in lists)
+            emit(NameStatus(service, candidates, servers, listed, named.session_ns))
+        for agent in nuwa.agents:
+            for service, addresses in agent.resolver.followed.items():
+                if agent.daemon.alive and service in nuwa.named:
+                    emit(NameKnown(agent.machine.name, service, " ".join(addresses)))
+
+
+def _serving(daemons: Sequence[Daemon]) -> list[Daemon]:
+    return [one for one in daemons if one.serves()]
+
+
+def _machines(daemons: Iterable[Daemon]) -> str:
+    return " ".join([one.machine.name for one in daemons])
