@@ -1,7 +1,6 @@
 """Invariants of Zhongkui's authorization, judged from outside: by attacks, and by the fate of each message.
 
-Not judged: that a signature is refused after the overlap. A capability never lives longer than the overlap
-(``zhongkui.overlap`` is at least ``lifetime``), so none is ever refused for its key alone.
+Each single verdict is compared with a reference model in :mod:`.capabilities`.
 """
 
 from __future__ import annotations
@@ -19,8 +18,9 @@ _OF_THE_KEY = ("key-unknown", "key-rotated-out")
 class NothingWithoutRight(Invariant):
     """ZG1: an attacker tries every kind of invalid capability at every kind of server.
 
-    Altered in one field after the other, forged, expired, revoked, or of another subject, cell or scope. The attacker
-    knows what makes each invalid; the server that verifies it does not.
+    Altered in one field after the other, forged, or of another subject, cell or scope. The attacker knows what makes each
+    invalid; the server that verifies it does not. ZG6 judges expired and revoked ones: a server may accept them while its
+    clock is wrong, or until the news has reached it.
     """
 
     id = "ZG1"
@@ -29,7 +29,7 @@ class NothingWithoutRight(Invariant):
 
     @on("zhongkui.attempt")
     def _tried(self, now_ns: int, fact: Any) -> None:
-        if fact.attempt == "widened":
+        if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
         if not fact.refused:
