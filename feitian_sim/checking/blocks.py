@@ -1,4 +1,4 @@
-"""Invariant of random access files: what a read may return, by what was written, acknowledged and flushed.
+"""Invariants of random access files: what a read may return, by what was written, acknowledged and flushed.
 
 It is judged by a model of each block, written from the promise to clients and not from the platform's code:
 
@@ -51,11 +51,12 @@ class BlocksAreAsWritten(Invariant):
 
     id = "PG14"
     needs = ("block-history",)
+    is_built_on = True
     claim = "a block read is the last one written or, after a crash, one that was never flushed"
 
     def __init__(self) -> None:
         super().__init__()
-        self._files: dict[str, File] = {}
+        self.files: dict[str, File] = {}
         # When a machine crashed or a disk failed last: then writes that were not flushed may be lost.
         self._crash_ns = -1
 
@@ -65,14 +66,14 @@ class BlocksAreAsWritten(Invariant):
 
     @on("pangu.blocks_opened")
     def _opened(self, now_ns: int, fact: Any) -> None:
-        file = self._files.setdefault(fact.path, File())
+        file = self.files.setdefault(fact.path, File())
         if fact.is_new:
             file.blocks = {}
         file.holder, file.turn, file.opened_ns, file.sent = fact.holder, file.turn + 1, now_ns, {}
 
     @on("pangu.blocks_sent")
     def _sent(self, now_ns: int, fact: Any) -> None:
-        file = self._files[fact.path]
+        file = self.files[fact.path]
         if fact.holder != file.holder:
             file.late[fact.holder, fact.number] = None
             return
@@ -83,7 +84,7 @@ class BlocksAreAsWritten(Invariant):
     @on("pangu.blocks_written")
     def _written(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        file = self._files[fact.path]
+        file = self.files[fact.path]
         if (fact.holder, fact.number) in file.late:
             self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {file.holder} had opened it")
         if fact.holder == file.holder:
@@ -92,7 +93,7 @@ class BlocksAreAsWritten(Invariant):
 
     @on("pangu.blocks_flushed")
     def _flushed(self, now_ns: int, fact: Any) -> None:
-        file = self._files[fact.path]
+        file = self.files[fact.path]
         if fact.holder != file.holder:
             return
         for writes in file.blocks.values():
@@ -103,7 +104,7 @@ class BlocksAreAsWritten(Invariant):
     @on("pangu.blocks_read")
     def _read(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        file = self._files[fact.path]
+        file = self.files[fact.path]
         if fact.holder != file.holder:
             if fact.began_ns > file.opened_ns:
                 self.broken(now_ns, f"{fact.holder} read {fact.path} after {file.holder} had opened it")
@@ -121,6 +122,31 @@ class BlocksAreAsWritten(Invariant):
                 # Before the first read all replicas were made equal, and flushed.
                 found[-1].acknowledged_ns = 0
                 file.blocks[place] = [found[-1], *(write for write in writes if write.turn == file.turn)]
+
+
+class FlushedBlocksAreHeld(Invariant):
+    """PG23: the disks of all replicas that count, after each flush and at the end. A read shows only one of them."""
+
+    id = "PG23"
+    needs = ("block-history",)
+    claim = "each sound replica that counts has the last flushed write of every block on its disk, or a later one"
+
+    def __init__(self, reads: BlocksAreAsWritten) -> None:
+        super().__init__()
+        self._files = reads.files
+
+    @on("pangu.blocks_held")
+    def _held(self, now_ns: int, fact: Any) -> None:
+        file = self._files.get(fact.path)
+        if file is None:
+            return
+        self.evaluated += 1
+        for place, value in enumerate(fact.contents.split(), fact.first):
+            known = [write.value for write in file.block(place)]
+            if value not in known:
+                self.broken(
+                    now_ns, f"{fact.server} holds {value} in block {place} of {fact.path}, not {' or '.join(known)}"
+                )
 
 
 def _last(writes: list[Write], until_ns: int, turn: int) -> int:

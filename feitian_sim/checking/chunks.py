@@ -1,4 +1,4 @@
-"""Invariants of chunks: primaries, acknowledgements, repair and deletion.
+"""Invariants of chunks: primaries, acknowledgements, repair and scrubbing.
 
 They compare what chunk servers, primaries and the active master do with what the disks hold.
 """
@@ -8,6 +8,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.drops import GoodCopiesStay
 from feitian_sim.checking.invariant import Invariant, on
 
 _PANGU = ("pangu",)
@@ -129,36 +130,6 @@ class GrantsAreDurable(Invariant):
         if fact.version > logged:
             text = f"{fact.server} is primary of chunk {fact.chunk} under version {fact.version}"
             self.broken(now_ns, f"{text}; in the log is {logged}")
-
-
-class GoodCopiesStay(Invariant):
-    """PG10, with the rule of PG3 for surplus replicas, and that of PG8 that no chunk of a file is collected."""
-
-    id = "PG10"
-    needs = _PANGU
-    claim = "the master drops a good replica only where enough others are left"
-
-    def __init__(self, config: CheckConfig) -> None:
-        super().__init__()
-        # One may have been damaged or lost since its last report to the master.
-        self._least = max(1, config.budget.replicas - 1)
-        # PG18 judges these. While no master is active, the fact of a drop may not know yet that its chunk is coded.
-        self._coded: dict[int, None] = {}
-
-    @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
-        if fact.op == "stripe":
-            self._coded.update(dict.fromkeys(map(int, fact.other.split())))
-
-    @on("pangu.replica_dropped")
-    def _dropped(self, now_ns: int, fact: Any) -> None:
-        if not fact.needed or not fact.good or fact.chunk in self._coded:
-            return
-        self.evaluated += 1
-        if fact.others < self._least:
-            self.broken(
-                now_ns, f"{fact.server} was told to drop a good replica of chunk {fact.chunk}: {fact.others} others"
-            )
 
 
 class RepairKeepsItsPlace(Invariant):

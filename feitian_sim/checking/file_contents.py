@@ -20,27 +20,28 @@ class ReadsAreAsWritten(Invariant):
 
     id = "PG2F"
     needs = _PANGU
+    is_built_on = True
     claim = "a read returns all acknowledged bytes at their place, and no bytes that no client sent"
 
     def __init__(self) -> None:
         super().__init__()
-        self._model = FileModel()
+        self.model = FileModel()
 
     @on("pangu.bytes_sent")
     def _sent(self, now_ns: int, fact: Any) -> None:
-        self._model.sent(fact)
+        self.model.sent(fact)
 
     @on("pangu.bytes_acknowledged")
     def _acknowledged(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        wrong = self._model.acknowledged(now_ns, fact)
+        wrong = self.model.acknowledged(now_ns, fact)
         if wrong:
             self.broken(now_ns, f"{fact.client}: {wrong}")
 
     @on("pangu.chunk_read")
     def _read(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        wrong = self._model.read(fact)
+        wrong = self.model.read(fact)
         if wrong:
             self.broken(now_ns, f"{fact.client} read {fact.path}: {wrong}")
 
@@ -120,7 +121,9 @@ class NothingIsLeftOver(Invariant):
             self.broken(now_ns, f"{fact.server} keeps replicas that are no longer needed, of chunks {fact.orphans}")
 
 
-_DATASET = "dataset"
+_DATASET, _PARITY = "dataset", "parity"
+#: Characters of an extent that a message shows: a value may be long.
+_SHOWN = 120
 
 
 class FileModel:
@@ -153,18 +156,29 @@ class FileModel:
 
     def read(self, fact: Any) -> str:
         """What is wrong with the result of a read; empty when nothing is."""
-        content = fact.content.split()
-        chunk, sent = fact.chunk, self._sent.get(fact.chunk)
-        if sent is None and content:
-            whole = len(content) == 1 and content[0].startswith(f"{_DATASET}#{chunk}+0:")
-            return "" if whole else f"chunk {chunk} of the dataset reads as {fact.content}"
-        strange = [extent for extent in content if sent is None or extent not in sent]
-        if strange:
-            return f"chunk {chunk} has {strange[0]}, which no client sent"
-        found = dict(_placed(fact.content, fact.offset_bytes))
+        part = fact.offset_bytes, fact.end_bytes
+        return self.unsent(fact.chunk, fact.content) or self.lacking(fact.chunk, fact.content, *part, fact.began_ns)
+
+    def unsent(self, chunk: int, content: str) -> str:
+        """The first extent that no client has sent to the chunk, in words; empty if there is none.
+
+        A chunk to which nothing was sent is of the dataset, or a parity: it is one extent that names it.
+        """
+        extents, sent = content.split(), self._sent.get(chunk)
+        if sent is None and len(extents) == 1 and content.startswith((f"{_DATASET}#{chunk}+0:", f"{_PARITY}#{chunk}+0:")):
+            return ""
+        strange = [extent for extent in extents if sent is None or extent not in sent]
+        return f"chunk {chunk} has {strange[0][:_SHOWN]}, which no client sent" if strange else ""
+
+    def lacking(self, chunk: int, content: str, begin_bytes: int, end_bytes: int, before_ns: int) -> str:
+        """The first extent acknowledged before ``before_ns`` that is not at its place, in words; empty if there is none.
+
+        ``content`` begins at ``begin_bytes``. Extents that begin from ``end_bytes`` on do not count (-1: all count).
+        """
+        found = dict(_placed(content, begin_bytes))
         for offset, (since_ns, extent) in self._places.get(chunk, {}).items():
-            is_read = offset >= fact.offset_bytes and (fact.end_bytes < 0 or offset < fact.end_bytes)
-            if is_read and since_ns < fact.began_ns and found.get(offset) != extent:
+            is_inside = offset >= begin_bytes and (end_bytes < 0 or offset < end_bytes)
+            if is_inside and since_ns < before_ns and found.get(offset) != extent:
                 there = found.get(offset, "nothing")
                 return f"chunk {chunk} has {there} at {offset}, where {extent} was acknowledged"
         return ""

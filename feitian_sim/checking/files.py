@@ -9,12 +9,13 @@ from __future__ import annotations
 from collections import Counter
 from typing import Any, ClassVar
 
-from feitian_sim.checking.blocks import BlocksAreAsWritten
+from feitian_sim.checking.blocks import BlocksAreAsWritten, FlushedBlocksAreHeld
 from feitian_sim.checking.chunks import chunk_invariants
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.file_contents import NothingIsLeftOver, ReadsAreAsWritten, TreeIsTheLog
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.logs import LogsAreWhole, SealedLogsStay
+from feitian_sim.checking.replicas import DamageIsNotServed, ReplicasHoldThePromise
 from feitian_sim.checking.stripes import stripe_invariants
 
 _PANGU = ("pangu",)
@@ -255,14 +256,18 @@ class FilesAreServedAgain(Invariant):
 
 def pangu_invariants(config: CheckConfig) -> list[Invariant]:
     """The invariants that apply with this configuration."""
+    reads, blocks = ReadsAreAsWritten(), BlocksAreAsWritten()
     found: list[Invariant] = [
         NothingAcknowledgedIsLost(config),
         NothingWrongIsRead(),
         ReplicasStandApart(),
         VersionsOnlyGrow(),
         RoomIsKept(),
-        ReadsAreAsWritten(),
-        BlocksAreAsWritten(),
+        reads,
+        blocks,
+        ReplicasHoldThePromise(reads),
+        DamageIsNotServed(reads),
+        FlushedBlocksAreHeld(blocks),
         TreeIsTheLog(),
         LogsAreWhole(),
         SealedLogsStay(),

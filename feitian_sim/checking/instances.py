@@ -169,6 +169,7 @@ class DisksAreAsWritten(BlocksAreAsWritten):
     id = "EC4"
     needs = _ECS
     surely_with = _LOADS
+    is_built_on = False
     claim = "a block of a disk is the last one written or, after a crash, one that was never flushed"
 
     def __init__(self) -> None:
@@ -188,7 +189,7 @@ class DisksAreAsWritten(BlocksAreAsWritten):
     def _read(self, now_ns: int, fact: Any) -> None:
         if fact.path in self._copies:
             # EC5 judges what it has at first. From then on it is a disk as any other.
-            blocks = self._files[fact.path].blocks
+            blocks = self.files[fact.path].blocks
             for place, value in enumerate(fact.contents.split(), fact.first):
                 blocks.setdefault(place, [Write(value, 0, 0)])
         super()._read(now_ns, fact)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.drops import PiecesStay
 from feitian_sim.checking.invariant import Invariant, When, on
 
 _CODED = ("pangu.code",)
@@ -33,21 +34,6 @@ class ParitiesComeFirst(Invariant):
         unwritten = [chunk for chunk in fact.other.split() if int(chunk) not in self._written]
         if unwritten:
             self.broken(now_ns, f"the stripe of chunks {fact.other} is logged, and no disk has chunk {unwritten[0]}")
-
-
-class PiecesStay(Invariant):
-    """PG18: as PG10, for pieces. One may go: the copy that the master keeps may be damaged since its last report."""
-
-    id = "PG18"
-    needs = _CODED
-    claim = "the master drops the last good copy of a piece only where its stripe lacks no other"
-
-    @on("pangu.piece_dropped")
-    def _dropped(self, now_ns: int, fact: Any) -> None:
-        self.evaluated += 1
-        if fact.is_last and fact.missing > 1:
-            text = f"{fact.server} was told to drop the last good copy of chunk {fact.chunk}"
-            self.broken(now_ns, f"{text}: its stripe lacks {fact.missing} pieces")
 
 
 class StripesDecode(Invariant):

@@ -122,6 +122,100 @@ class ReplicaDropped(Fact):
     others: int
 
 
+@fact("pangu.drop_ordered", canonical=False, detail=True)
+class DropOrdered(Fact):
+    """The master of ``epoch`` has decided that a server drops its replica of a sealed chunk of this version and length.
+
+    ``wanted``: the copies that the chunk should have. ``listed``: the servers that the master lists for it afterwards,
+    without those that it has declared dead. ``is_new``: the master refuses a copy that it has just ordered.
+    ``named``: of a random access file, the servers that took the version by the log; other replicas of it are stale.
+    """
+
+    epoch: int
+    server: str
+    chunk: int
+    version: int
+    length_bytes: int
+    is_coded: bool
+    wanted: int
+    listed: str
+    is_new: bool
+    named: str
+
+
+@fact("pangu.master_heard", canonical=False, detail=True)
+class MasterHeard(Fact):
+    """A server's own word has reached the master of ``epoch``: it has replicas of these chunks, or has lost them."""
+
+    epoch: int
+    server: str
+    chunks: str
+    are_lost: bool
+
+
+@fact("pangu.replica_held", canonical=False, detail=True)
+class ReplicaHeld(Fact):
+    """What a disk holds of a chunk.
+
+    ``why``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
+    run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the
+    end, the active master names it to clients. ``content`` is empty for a random access file.
+    """
+
+    server: str
+    chunk: int
+    why: str
+    version: int
+    length_bytes: int
+    is_sound: bool
+    is_listed: bool
+    has_blocks: bool
+    content: str
+
+
+@fact("pangu.drop_surveyed", canonical=False, detail=True)
+class DropSurveyed(Fact):
+    """The disks at the instant of a :class:`DropOrdered`: the servers with a replica of the right version and length that
+    is ``good`` or ``damaged``, and those with a ``stale`` one."""
+
+    good: str
+    damaged: str
+    stale: str
+
+
+@fact("pangu.replicas_vanished", canonical=False, detail=True)
+class ReplicasVanished(Fact):
+    """A disk has failed or was emptied, with the replicas of these chunks."""
+
+    server: str
+    chunks: str
+
+
+@fact("pangu.replica_served", canonical=False, detail=True)
+class ReplicaServed(Fact):
+    """A chunk server hands out bytes that it has read at ``read_ns``, to a client or to another server.
+
+    ``is_sound``: they match the checksums that go with them. ``content`` is empty for a random access file.
+    """
+
+    server: str
+    chunk: int
+    reader: str
+    read_ns: int
+    is_sound: bool
+    content: str
+
+
+@fact("pangu.blocks_held", canonical=False, detail=True)
+class BlocksHeld(Fact):
+    """The durable values of a sound replica that counts, from block ``first`` of its random access file on."""
+
+    server: str
+    path: str
+    first: int
+    contents: str
+
+
 @fact("pangu.replicas_told", canonical=False, detail=True)
 class ReplicasTold(Fact):
     """At the end: how many replicas are on a server that the active master knows, and which of them are orphaned."""

@@ -31,6 +31,7 @@ from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.open_work import OpenWork
+from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
 from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
 from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
@@ -104,6 +105,7 @@ class PanguCell:
         context.leaders[MASTER_ROLE] = self._leading_machine
         context.at_inspection.append(self._tell_status)
         context.at_end += [self.truth.tell_chunks, self.truth.tell_masters]
+        context.at_end.append(ReplicaWitness(sim, self.keepers, self.masters).tell_all)
 
     def _tell_status(self) -> None:
         core, config, machines = self.masters.core, self._config, self._datacenter.machines

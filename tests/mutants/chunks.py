@@ -351,7 +351,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-89", "scrubbing takes a sector that cannot be read for a busy disk", "Bairavasundaram et al., 2007",
        ("PG13",), _unreadable_skipped, _CHUNKS, "disks"),
     _m("OWN-90", "a read sorts what it returns", "generic", ("PG2F",), _sorted_extents, _CHUNKS),
-    _m("OWN-93", "who reads makes the checksum anew, of what is there", "generic", ("PG2", "PG2F"),
+    _m("OWN-93", "who reads makes the checksum anew, of what is there", "generic", ("PG22", "PG2", "PG2F"),
        _damage_is_read, _CHUNKS, "disks"),
     _m("OWN-94", "a client that has found the master never looks for another", "generic", ("PG8L",),
        _first_master_for_ever, "scenarios/check/failover.yaml", "crash-heavy"),

@@ -152,9 +152,9 @@ def _sealed_at_the_least(patch: Patch, hit: Hit) -> None:
 
 
 MUTANTS: tuple[Mutant, ...] = (
-    _m("OWN-210", "a writer takes the answer of one replica for that of all", "generic", ("PG15", "PG7", "PG1", "PG2F"),
+    _m("OWN-210", "a writer takes the answer of one replica for that of all", "generic", ("PG15", "PG7", "PG1", "PG2F", "PG21"),
        _first_replica_counts, _LOGS),
-    _m("OWN-211", "a replica answers an append before it is on the disk", "generic", ("PG15", "PG7", "PG1", "PG2F"),
+    _m("OWN-211", "a replica answers an append before it is on the disk", "generic", ("PG15", "PG7", "PG1", "PG2F", "PG21"),
        _answered_before_the_sync, _LOGS, "crash-heavy"),
     _m("OWN-212", "a replica says that its chunk is sealed, and goes on taking appends", "generic", ("PG15", "PG1"),
        _old_version_goes_on, _LOGS),
@@ -162,9 +162,9 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-214", "a writer whose log was taken over gets a new chunk", "generic", ("PG15",),
        partial(_refused_with, "fenced"), _LOGS),
     _m("OWN-215", "a sealed log can be taken over", "generic", ("PG16",), partial(_refused_with, "sealed"), _LOGS),
-    _m("OWN-216", "an append that has overtaken others is written at once", "generic", ("PG6", "PG15", "PG2F"),
+    _m("OWN-216", "an append that has overtaken others is written at once", "generic", ("PG6", "PG15", "PG2F", "PG21"),
        _written_as_it_comes, _LOGS),
-    _m("OWN-217", "records are read without looking at their checksums", "generic", ("PG2", "PG2F", "PG15"),
+    _m("OWN-217", "records are read without looking at their checksums", "generic", ("PG22", "PG2", "PG2F", "PG15"),
        _damaged_records_are_read, _LOGS, "disks"),
     _m("OWN-218", "a chunk is sealed at what was sent to it", "generic", ("PG7", "PG15", "PG1"),
        _sealed_at_what_was_sent, _LOGS),

@@ -72,7 +72,7 @@ def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:
 MUTANTS = (
     _m("OWN-280", "a parity that could not be stored counts as stored", "generic", ("PG17",), _failed_store_counts,
        _CODING, "crash-heavy"),
-    _m("OWN-281", "a parity is rebuilt from pieces in the wrong places", "generic", ("PG19",), _pieces_shifted, _CODING,
+    _m("OWN-281", "a parity is rebuilt from pieces in the wrong places", "generic", ("PG21", "PG19"), _pieces_shifted, _CODING,
        "crash-heavy"),
     _m("OWN-282", "the pieces of a stripe count as replicas too many", "generic", ("PG18",), _piece_taken_for_surplus,
        _CODING, "crash-heavy"),

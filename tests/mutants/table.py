@@ -28,6 +28,7 @@ from tests.mutants import (
     ports,
     queries,
     reads,
+    replicas,
     rights,
     stripes,
     tables,
@@ -65,6 +66,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *deployment.MUTANTS,
     *instances.MUTANTS,
     *stripes.MUTANTS,
+    *replicas.MUTANTS,
 )
 
 #: Rows of the catalogue that are not planted here, and why.
@@ -98,6 +100,8 @@ JUSTIFIED: dict[str, str] = {
     "read before a replica is extended by another; this one looks at disks, also where nobody acknowledges or reads",
     "PG9": "of a chunk of which nobody holds what the master names, PG3 says before, in the same breath, that it has not come "
     "back; this one judges those as well that were closed too short a while ago for PG3",
+    "PG2": "PG22 judges the same bytes at the server, before they reach the client; this one also sees damage on the way",
+    "PG19": "PG21 sees a piece that was decoded wrongly when it is stored; this one alone judges the contents of parities",
     "ZG2": "ZG6 judges the same call at the server, before the attacker has its answer; this one needs no model of rights",
     "core": "finds nothing by itself: it says which machines are healthy, and what runs on them",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",

@@ -38,8 +38,10 @@ from feitian_sim.pangu.blocks import Block, BlockTable, Placed
 from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages import NO_REPLICA, CloneChunk, Cloned, CloneFailed, Failed, VersionTaken
 from feitian_sim.pangu.permissions import BE_SERVER, READ_CHUNK, WRITE_CHUNK
+from feitian_sim.pangu.trace_facts import ReplicaServed
 from feitian_sim.runtime.fencing import Fence
 
 _JOURNAL = "pangu.blocks"
@@ -258,6 +260,7 @@ class BlockReplicas:
         # What is in the journal's tail is in memory, too. A block that was never written need not be read.
         size_bytes = sum([block.extent.length_bytes for place, block in blocks if place not in found.recent])
         reply = BlocksRead(blocks, request.length_bytes)
+        self._tell_served(call, blocks)
         if size_bytes:
             found.disk.read(size_bytes, self._owner, call.reply, reply)
         else:
@@ -270,6 +273,12 @@ class BlockReplicas:
             return True
         self._on_damage(chunk)
         return False
+
+    def _tell_served(self, call: IncomingCall, blocks: Placed) -> None:
+        sim = self._endpoint.sim
+        if sim.facts.wants(ReplicaServed):
+            is_sound = all(checksum((block.extent,)) == block.crc for _, block in blocks)
+            sim.emit(ReplicaServed(self._endpoint.machine.name, call.message.chunk, call.sender, sim.now, is_sound, ""))
 
     def _serve_compare(self, call: IncomingCall) -> None:
         found = self._served(call)
@@ -375,6 +384,7 @@ class BlockReplicas:
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
             return
         reply = BlocksRead(blocks, 0, found.table.settled)
+        self._tell_served(call, blocks)
         size_bytes = sum([block.extent.length_bytes for _, block in blocks])
         if not size_bytes:
             call.reply(reply)

@@ -39,6 +39,10 @@ class LocalReplicas:
         self.on_disk_lost: Callable[[Disk, Ints], object] = _nothing
         #: Called with the chunks whose replicas are about to be removed; for observers.
         self.on_drop: Callable[[Ints], object] = _nothing
+        #: Called with a chunk whose replica was just stored as a whole; for observers.
+        self.on_copy: Callable[[int], object] = _nothing
+        #: Called with the chunks whose replicas were on a disk that has failed, before the process learns; for observers.
+        self.on_loss: Callable[[Ints], object] = _nothing
         #: Called with a chunk whose replica was damaged, before any server has noticed; for the scrubber.
         self.on_damage: Callable[[int], object] = _nothing
         #: Whether a chunk-server process serves these replicas now.
@@ -209,6 +213,7 @@ class LocalReplicas:
             self.machine.disks[old.disk].release(old.length_bytes)
         self._set_aside.pop(chunk, None)
         self.store.put(chunk, Replica(version, disk.index, extents, crc))
+        self.on_copy(chunk)
         if not known:
             self.on_change()
 
@@ -216,6 +221,7 @@ class LocalReplicas:
         """Store a replica of a random access file, for which space was reserved."""
         space = (Extent("blocks", chunk, 0, length_bytes),)
         self.store.put(chunk, Replica(version, disk.index, space, checksum(space), blocks=blocks))
+        self.on_copy(chunk)
         self.on_change()
 
     def change_disk(self, chunk: int, disk: Disk) -> None:
@@ -259,6 +265,7 @@ class LocalReplicas:
         chunks = self.store.lose_disk(disk.index)
         for chunk in chunks.tolist() if self._set_aside else ():
             self._set_aside.pop(chunk, None)
+        self.on_loss(chunks)
         self.on_disk_lost(disk, chunks)
         return len(chunks)
 

@@ -21,6 +21,7 @@ from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.content import Extent, checksum, total_bytes
 from feitian_sim.pangu.permissions import READ_CHUNK
 from feitian_sim.pangu.stored_extents import StoredExtents
+from feitian_sim.pangu.trace_facts import ReplicaServed, content_of
 
 #: Reads of more bytes are flows: as kuafu.bulk_above, above which a message is a flow anyway.
 _INLINE_BYTES = 256 << 10
@@ -95,6 +96,9 @@ class ReplicaReads:
         self._counter = counter
         # Small reads in progress, each with its disk.
         self._small: dict[IncomingCall, Disk] = {}
+        # For checkers only: when the replica was read for each request that waits for the processor.
+        self._read_ns: dict[IncomingCall, int] = {}
+        self._is_traced = endpoint.sim.facts.wants(ReplicaServed)
         #: Transfers in progress: the load by which a reader may choose.
         self.running = 0
         endpoint.serve(PullChunk, self._serve, READ_CHUNK)
@@ -115,6 +119,8 @@ class ReplicaReads:
             call.reply(PullRefused("the replica here is damaged", damaged=True))
             self._on_damage(request.chunk)
         elif self._request_ns:
+            if self._is_traced:
+                self._read_ns[call] = self._endpoint.now_ns
             owner = self._endpoint.owner
             cost_ns = self._endpoint.machine.cpu.paced_ns(self._request_ns, owner)
             owner.call_later(cost_ns, self._stream, call, request, stored)
@@ -133,6 +139,8 @@ class ReplicaReads:
         pulled = ChunkPulled(
             stored.version, length_bytes, stored.extents, stored.crc, size_bytes, hot, offset_bytes, inline_bytes
         )
+        if self._is_traced:
+            self._tell(call, pulled)
         if not size_bytes:
             call.reply(pulled)
             return
@@ -158,6 +166,11 @@ class ReplicaReads:
         if not request.into_disk:
             # Clones and copies have a deadline for the whole transfer, and so has the order to make them.
             call.streams(flow)
+
+    def _tell(self, call: IncomingCall, pulled: ChunkPulled) -> None:
+        sim, server = self._endpoint.sim, self._endpoint.machine.name
+        read_ns, is_sound = self._read_ns.pop(call, sim.now), checksum(pulled.extents) == pulled.crc
+        sim.emit(ReplicaServed(server, call.message.chunk, call.sender, read_ns, is_sound, content_of(pulled.extents)))
 
     def _read(self, call: IncomingCall, pulled: ChunkPulled) -> None:
         if self._small.pop(call, None) is not None:

@@ -8,7 +8,7 @@ answer learn that this master is no longer the active one.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from functools import partial
 
 from feitian_sim.kernel import Owner, Simulation, Timer
@@ -16,10 +16,10 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.master.commit_log import CommitLog
 from feitian_sim.pangu.master.effects import Bundle, Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.master.trace import clone_ordered
-from feitian_sim.pangu.messages import CloneChunk
+from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_heard
+from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.stripe_messages import RebuildPiece
-from feitian_sim.pangu.trace_facts import CloneOrdered
+from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered
 
 #: What a master that is not the active one answers.
 NOT_ACTIVE = "this master is not the active one"
@@ -53,6 +53,7 @@ class LeaderTerm:
         self._tickets = 0
         self._wake: Timer | None = None
         self._wakes_ns = 0
+        self._is_traced = sim.facts.wants(DropOrdered)
 
     @property
     def epoch(self) -> int:
@@ -63,6 +64,8 @@ class LeaderTerm:
         """Decide about a request."""
         self._tickets += 1
         self._calls[self._tickets] = call
+        if self._is_traced and (heard := master_heard(self.core.context, call.message)) is not None:
+            self._sim.emit(heard)
         self.run(self.core.handle(self._tickets, call.message, self._sim.now))
 
     def end(self) -> None:
@@ -73,25 +76,32 @@ class LeaderTerm:
         for call in calls.values():
             call.fail(NOT_ACTIVE)
 
-    def run(self, effects: list[Effect] | tuple[Effect, ...]) -> None:
-        """Make the core's effects happen, in order. The records of one decision are logged as one."""
+    def run(self, effects: list[Effect] | tuple[Effect, ...], cause: Send | None = None) -> None:
+        """Make the core's effects happen, in order. The records of one decision are logged as one.
+
+        ``cause``: the command whose answer has led to the decision.
+        """
         records = tuple([effect.record for effect in effects if effect.__class__ is Log])
         if records:
             self._log.append(records)
         for effect in effects:
             match effect:
                 case Log():
-                    self.run(effect.then)
+                    self.run(effect.then, cause)
                 case Emit():
                     self._sim.emit(effect.fact)
                 case WakeAt():
                     self._wake_at(effect.time_ns)
                 case Reply():
+                    if self._is_traced and isinstance(effect.message, HoldingsRead):
+                        self._tell_drops(self._calls[effect.ticket].message.server, effect.message.drop.tolist(), cause)
                     self._log.when_durable(partial(self._reply, effect))
                 case Send():
                     order = effect.message
                     if isinstance(order, RebuildPiece) or (isinstance(order, CloneChunk) and not order.moving):
                         self._tell_clone(order, effect.server)
+                    elif self._is_traced and isinstance(order, DropReplicas):
+                        self._tell_drops(effect.server, order.chunks, cause)
                     self._log.when_durable(partial(self._hold, effect))
                 case Bundle():
                     self._log.when_durable(partial(self._start_batch, effect, self._owner, self._batch_done))
@@ -99,6 +109,10 @@ class LeaderTerm:
     def _tell_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
         if self._sim.facts.wants(CloneOrdered):
             self._sim.emit(clone_ordered(self.core.context, order, target))
+
+    def _tell_drops(self, server: int, chunks: Iterable[int], cause: Send | None) -> None:
+        for ordered in drops_ordered(self.core.context, server, chunks, cause):
+            self._sim.emit(ordered)
 
     def _reply(self, effect: Reply) -> None:
         call = self._calls.pop(effect.ticket, None)
@@ -115,7 +129,7 @@ class LeaderTerm:
         def ended(reply: object) -> None:
             if self._owner.alive:
                 answer = None if isinstance(reply, CallError) else reply
-                self.run(self.core.answered(effect.server, effect.message, answer, self._sim.now))
+                self.run(self.core.answered(effect.server, effect.message, answer, self._sim.now), effect)
 
         self._endpoint.call(self._address_of(effect.server), effect.message, effect.deadline_ns, ended, ended)
 

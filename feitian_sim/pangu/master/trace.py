@@ -1,10 +1,12 @@
-"""Trace facts of masters, for checkers: each record applied, the state that results, the clones ordered."""
+"""Trace facts of masters, for checkers: each record applied, the state that results, the clones and drops ordered."""
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Iterator
 from hashlib import blake2b
 
 from feitian_sim.pangu.master.context import MasterContext
+from feitian_sim.pangu.master.effects import Send
 from feitian_sim.pangu.master.log_records import (
     ChunkAbandoned,
     ChunkAdded,
@@ -24,9 +26,9 @@ from feitian_sim.pangu.master.log_records import (
     WriterSet,
 )
 from feitian_sim.pangu.master.replicated_state import MasterState
-from feitian_sim.pangu.messages import CloneChunk
-from feitian_sim.pangu.stripe_messages import RebuildPiece
-from feitian_sim.pangu.trace_facts import CloneOrdered, RecordChosen, TreeTold
+from feitian_sim.pangu.messages import BadReplica, CloneChunk, Holdings, ReplicasGone
+from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece
+from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard, RecordChosen, TreeTold
 
 
 def record_chosen(member: str, index: int, record: Record) -> RecordChosen:
@@ -126,6 +128,54 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
         if context.policy.satisfied(context.view, (*holders, target)):
             return chunk
     return -1
+
+
+def drops_ordered(
+    context: MasterContext, server: int, chunks: Iterable[int], cause: Send | None
+) -> Iterator[DropOrdered]:
+    """An order to drop replicas as facts, for the sealed chunks that a file needs.
+
+    ``cause``: the command whose answer has led to the order; None if there is none.
+    """
+    table, view = context.state.chunks, context.view
+    for chunk in chunks:
+        if not table.knows(chunk) or not table.sealed[chunk]:
+            continue
+        is_coded = table.is_coded(chunk)
+        yield DropOrdered(
+            epoch=context.incarnation,
+            server=view.names[server],
+            chunk=chunk,
+            version=int(table.versions[chunk]),
+            length_bytes=int(table.lengths[chunk]),
+            is_coded=is_coded,
+            wanted=1 if is_coded else context.config.replicas,
+            listed=" ".join(view.names[one] for one in context.locations.servers(chunk) if view.alive[one]),
+            is_new=cause is not None and (chunk, server) in _copies_of(cause),
+            named=" ".join(view.names[one] for one in table.blocks[chunk].servers) if chunk in table.blocks else "",
+        )
+
+
+def _copies_of(sent: Send) -> list[tuple[int, int]]:
+    """The copies that a command to a server makes: chunks with their servers."""
+    match command := sent.message:
+        case CloneChunk() | RebuildPiece():
+            return [(command.chunk, sent.server)]
+        case EncodeStripe():
+            return list(zip(command.stripe.chunks, command.targets, strict=True))
+    return []
+
+
+def master_heard(context: MasterContext, message: object) -> MasterHeard | None:
+    """A server's report about its own replicas as a fact; None for other messages."""
+    names = context.view.names
+    match message:
+        case Holdings() | ReplicasGone():
+            chunks = " ".join(map(str, message.chunks.tolist()))
+            return MasterHeard(context.incarnation, names[message.server], chunks, isinstance(message, ReplicasGone))
+        case BadReplica() if message.by == names[message.server]:
+            return MasterHeard(context.incarnation, message.by, str(message.chunk), True)
+    return None
 
 
 def _hash(line: str) -> int:

@@ -1,0 +1,153 @@
+"""Invariants of dropped replicas: a good one goes only while enough good ones are left, by the disks.
+
+A drop is judged twice.
+
+When the master decides, the chunk must keep all the copies that it should have, on servers that the master has not
+declared dead. A copy that is not good counts only if the master could not know: it was damaged or lost, and its server's
+report of that has not reached this master. A stale copy never counts, and neither does one that was never stored or that
+this master has ordered dropped.
+
+When the server drops the replica, time has passed and another master may have decided otherwise. So one copy may be
+missing, beside those that faults have destroyed. This also judges drops that no master has ordered.
+"""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, on
+
+Replica = tuple[str, int]
+
+
+class _Drops(Invariant):
+    """The decisions of masters to drop replicas or pieces, and what each master could know."""
+
+    #: Whether it judges pieces of stripes, or replicas of other chunks.
+    _of_pieces: ClassVar[bool]
+
+    def __init__(self) -> None:
+        super().__init__()
+        # The servers whose replica of each chunk a fault has ever damaged or destroyed.
+        self._harmed: dict[int, dict[str, None]] = {}
+        # Replicas that were on a disk and are gone.
+        self._gone: dict[Replica, None] = {}
+        # By replica and epoch: why that master knows that it cannot rely on the replica.
+        self._reported: dict[Replica, dict[int, None]] = {}
+        self._condemned: dict[Replica, dict[int, None]] = {}
+        self._order: Any = None
+
+    @on("hardware.disk_damaged")
+    def _hit(self, now_ns: int, fact: Any) -> None:
+        for chunk in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
+            self._harmed.setdefault(int(chunk), {})[fact.disk.rpartition("/")[0]] = None
+
+    @on("pangu.replicas_vanished")
+    def _vanished(self, now_ns: int, fact: Any) -> None:
+        for chunk in map(int, fact.chunks.split()):
+            self._harmed.setdefault(chunk, {})[fact.server] = None
+            self._gone[fact.server, chunk] = None
+
+    @on("pangu.replica_dropped")
+    def _dropped(self, now_ns: int, fact: Any) -> None:
+        self._gone[fact.server, fact.chunk] = None
+
+    @on("pangu.replica_held")
+    def _held(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "copied":
+            for known in (self._gone, self._reported, self._condemned):
+                known.pop((fact.server, fact.chunk), None)
+
+    @on("pangu.master_heard")
+    def _heard(self, now_ns: int, fact: Any) -> None:
+        for replica in ((fact.server, int(chunk)) for chunk in fact.chunks.split()):
+            if fact.are_lost:
+                self._reported.setdefault(replica, {})[fact.epoch] = None
+                continue
+            # The master cannot tell whether this report is older than what it has heard or ordered before.
+            for known in (self._reported, self._condemned):
+                if replica in known:
+                    known[replica].pop(fact.epoch, None)
+
+    @on("pangu.drop_ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        self._order = fact
+
+    @on("pangu.drop_surveyed")
+    def _surveyed(self, now_ns: int, disks: Any) -> None:
+        order = self._order
+        self._condemned.setdefault((order.server, order.chunk), {})[order.epoch] = None
+        if order.is_coded != self._of_pieces or order.server not in disks.good.split():
+            return
+        if order.is_new and order.listed != order.server:
+            # The master never relied on this copy.
+            return
+        self.evaluated += 1
+        flaws = {server: self._flaw(server, order, disks) for server in order.listed.split()}
+        left = sum(not flaw for flaw in flaws.values())
+        if left < order.wanted:
+            kept = ", ".join(f"{server} ({flaw or 'counts'})" for server, flaw in flaws.items()) or "none"
+            text = f"the master orders {order.server} to drop a good copy of chunk {order.chunk}"
+            self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on living servers: {kept}")
+
+    def _flaw(self, server: str, order: Any, disks: Any) -> str:
+        """Why the master must know that it cannot rely on the replica of a server; empty if it may."""
+        replica = server, order.chunk
+        if order.epoch in self._condemned.get(replica, ()):
+            return "ordered dropped"
+        if server in disks.good.split():
+            return ""
+        if server in disks.stale.split():
+            return "stale"
+        if order.epoch in self._reported.get(replica, ()):
+            return "reported as damaged or lost"
+        return "" if server in disks.damaged.split() or replica in self._gone else "never stored"
+
+    def _harmed_beside(self, fact: Any) -> int:
+        """The number of other servers whose replica of the chunk a fault has damaged or destroyed."""
+        return sum(server != fact.server for server in self._harmed.get(fact.chunk, ()))
+
+
+class GoodCopiesStay(_Drops):
+    """PG10, with the rule of PG3 for surplus replicas, and that of PG8 that no chunk of a file is collected."""
+
+    id = "PG10"
+    needs = ("pangu",)
+    claim = "a good replica is dropped only where enough good ones are left, as far as the master can know"
+    _of_pieces = False
+
+    def __init__(self, config: CheckConfig) -> None:
+        super().__init__()
+        self._least = max(1, config.budget.replicas - 1)
+        # PG18 judges these. While no master is active, the fact of a drop may not know yet that its chunk is coded.
+        self._coded: dict[int, None] = {}
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        if fact.op == "stripe":
+            self._coded.update(dict.fromkeys(map(int, fact.other.split())))
+
+    def _dropped(self, now_ns: int, fact: Any) -> None:
+        super()._dropped(now_ns, fact)
+        if not fact.needed or not fact.good or fact.chunk in self._coded:
+            return
+        self.evaluated += 1
+        if fact.others + self._harmed_beside(fact) < self._least:
+            self.broken(now_ns, f"{fact.server} drops a good replica of chunk {fact.chunk}: {fact.others} others")
+
+
+class PiecesStay(_Drops):
+    """PG18: as PG10, for pieces. A piece has one copy, so the one that may be missing is a piece of the stripe."""
+
+    id = "PG18"
+    needs = ("pangu.code",)
+    claim = "a good copy of a piece is dropped only where another is left, as far as the master can know"
+    _of_pieces = True
+
+    @on("pangu.piece_dropped")
+    def _piece_dropped(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.is_last and fact.missing > 1 and not self._harmed_beside(fact):
+            text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"
+            self.broken(now_ns, f"{text}: its stripe lacks {fact.missing} pieces")

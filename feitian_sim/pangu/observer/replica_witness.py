@@ -1,0 +1,128 @@
+"""The replica witness: publishes what the disks hold, so that checkers can compare it with what clients were promised.
+
+It reads the disks when a chunk is sealed, a replica is copied, a drop is ordered, a random access file is flushed, and at
+the end. It computes the checksums anew, and asks no server whether a replica is sound. Without a checker it does nothing.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.chunkserver.local_replicas import Ints, LocalReplicas
+from feitian_sim.pangu.chunkserver.replica_store import Replica
+from feitian_sim.pangu.content import checksum
+from feitian_sim.pangu.master.namespace import NamespaceError
+from feitian_sim.pangu.master.replicated_state import MasterState
+from feitian_sim.pangu.observer.masters import Masters
+from feitian_sim.pangu.trace_facts import (
+    BlocksFlushed,
+    BlocksHeld,
+    ChunkClosed,
+    DropOrdered,
+    DropSurveyed,
+    ReplicaHeld,
+    ReplicasVanished,
+    content_of,
+    values_of,
+)
+
+
+class ReplicaWitness:
+    """The replica witness of one cell. It subscribes after the checkers: they hear of a cause before its survey."""
+
+    def __init__(self, sim: Simulation, keepers: dict[int, LocalReplicas], masters: Masters) -> None:
+        self._sim = sim
+        self._keepers = keepers
+        self._masters = masters
+        facts = sim.facts
+        if facts.wants(ReplicaHeld):
+            facts.subscribe(ChunkClosed, self._sealed)
+            for keeper in keepers.values():
+                keeper.on_copy = partial(self._copied, keeper)
+        if facts.wants(ReplicasVanished):
+            for keeper in keepers.values():
+                keeper.on_loss = partial(self._vanished, keeper)
+        if facts.wants(DropSurveyed):
+            facts.subscribe(DropOrdered, self._survey)
+        if facts.wants(BlocksHeld):
+            facts.subscribe(BlocksFlushed, lambda _time_ns, fact: self._tell_blocks(fact.path))
+
+    def tell_all(self) -> None:
+        """Publish every replica, at the end."""
+        core, facts = self._masters.core, self._sim.facts
+        for server, keeper in self._keepers.items() if facts.wants(ReplicaHeld) else ():
+            for chunk in keeper.store.holdings()[0].tolist():
+                is_known = core is not None and core.context.state.chunks.knows(chunk)
+                is_listed = core is not None and is_known and server in core.context.locations.servers(chunk)
+                self._tell(keeper, chunk, "ended", is_listed)
+        if core is not None and facts.wants(BlocksHeld):
+            for _, files in core.context.state.namespace.made():
+                for path, _ in files:
+                    self._tell_blocks(path)
+
+    def _sealed(self, _time_ns: int, fact: ChunkClosed) -> None:
+        for keeper, _ in self._replicas(fact.chunk):
+            self._tell(keeper, fact.chunk, "sealed")
+
+    def _copied(self, keeper: LocalReplicas, chunk: int) -> None:
+        self._tell(keeper, chunk, "copied")
+
+    def _vanished(self, keeper: LocalReplicas, chunks: Ints) -> None:
+        self._sim.emit(ReplicasVanished(keeper.machine.name, " ".join(map(str, chunks.tolist()))))
+
+    def _survey(self, _time_ns: int, order: DropOrdered) -> None:
+        found: dict[str, list[str]] = {"good": [], "damaged": [], "stale": []}
+        for keeper, replica in self._replicas(order.chunk):
+            self._tell(keeper, order.chunk, "dropped")
+            is_left_out = replica.blocks is not None and keeper.machine.name not in order.named.split()
+            is_stale = is_left_out or replica.version < order.version or replica.length_bytes < order.length_bytes
+            state = "stale" if is_stale else "good" if _is_sound(keeper, order.chunk, replica) else "damaged"
+            found[state].append(keeper.machine.name)
+        self._sim.emit(DropSurveyed(**{state: " ".join(servers) for state, servers in found.items()}))
+
+    def _replicas(self, chunk: int) -> Iterator[tuple[LocalReplicas, Replica]]:
+        for keeper in self._keepers.values():
+            replica = keeper.store.get(chunk)
+            if replica is not None:
+                yield keeper, replica
+
+    def _tell(self, keeper: LocalReplicas, chunk: int, why: str, is_listed: bool = False) -> None:
+        replica = keeper.store.get(chunk)
+        assert replica is not None, f"there is no replica of chunk {chunk} here"
+        has_blocks = replica.blocks is not None
+        said = (replica.version, replica.length_bytes, _is_sound(keeper, chunk, replica), is_listed, has_blocks)
+        self._sim.emit(
+            ReplicaHeld(keeper.machine.name, chunk, why, *said, "" if has_blocks else content_of(replica.extents))
+        )
+
+    def _tell_blocks(self, path: str) -> None:
+        core = self._masters.core
+        if core is not None:
+            # The file may have been deleted since.
+            with suppress(NamespaceError):
+                self._tell_file(core.context.state, path)
+
+    def _tell_file(self, state: MasterState, path: str) -> None:
+        table, first = state.chunks, 0
+        for chunk in state.namespace.chunks(path):
+            if chunk not in table.blocks:
+                return
+            count = int(table.lengths[chunk]) // table.blocks[chunk].block_bytes
+            for server in table.blocks[chunk].servers:
+                keeper = self._keepers[server]
+                replica = keeper.store.get(chunk)
+                if replica is None or replica.blocks is None or replica.version < table.versions[chunk]:
+                    continue
+                if _is_sound(keeper, chunk, replica):
+                    values = (b"" if one is None else one.extent.value for one in map(replica.blocks.get, range(count)))
+                    self._sim.emit(BlocksHeld(keeper.machine.name, path, first, values_of(values)))
+            first += count
+
+
+def _is_sound(keeper: LocalReplicas, chunk: int, replica: Replica) -> bool:
+    blocks = () if replica.blocks is None else replica.blocks.items()
+    matches = checksum(replica.extents) == replica.crc and all(checksum((one.extent,)) == one.crc for _, one in blocks)
+    return matches and replica.readable and not keeper.is_set_aside(chunk)
