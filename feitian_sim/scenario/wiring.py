@@ -138,7 +138,8 @@ class Platform:
         self.authorizer = Authorizer(
             self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
         )
-        if scenario.check is not None and scenario.check.liveness is not None:
+        renews = scenario.zhongkui.lifetime - scenario.zhongkui.renew_before < 2 * scenario.duration
+        if renews and scenario.check is not None and scenario.check.liveness is not None:
             # After the faults that end at that instant.
             self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
         renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration)
@@ -216,7 +217,7 @@ class Platform:
     def _set_clocks(self, core: tuple[str, ...]) -> None:
         """Set the wall clocks of a healed core right where they are wrong by more than ``zhongkui.skew``.
 
-        Such a machine refuses valid capabilities, so it is not healthy.
+        Where capabilities are renewed during the run, such a machine refuses the new ones, so it is not healthy.
         """
         for name in core:
             clock = self.datacenter.machine(name).clock
