@@ -66,8 +66,8 @@ def test_a_planted_bug_is_found_shrunk_and_replayed(tmp_path: Path, capsys: pyte
 
 def test_oracles_change_nothing():
     arena = Arena(load(_NUWA, ["check.end_early=null"]))
-    # The order of ties is part of the check section, which the other run is without; so is an early end.
-    watched = arena.scenario(replace(arena.trial(3), ties=False))
+    # The order of ties is part of the check section, which the other run is without; so are an early end and elision.
+    watched = arena.scenario(replace(arena.trial(3), ties=False, elide=False))
     alone = replace(watched, scenario=watched.scenario.model_copy(update={"check": None}))
     digests = []
     for loaded in (watched, alone):
