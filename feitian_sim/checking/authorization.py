@@ -129,11 +129,19 @@ class EachVerdictIsRecorded(Invariant):
 
 @dataclass(slots=True)
 class Key:
-    """A proposed key: the version of its announcement, whether Nuwa has it, and its earliest end."""
+    """A proposed key: the version of its announcement, whether Nuwa has it, and its earliest end.
+
+    ``successor``: the key that was last proposed in its place, and the end that this proposal gives it.
+    """
 
     version: int = 0
     kept: bool = False
     good_until_ns: int = 1 << 62
+    successor: tuple[Key, int] | None = None
+
+    def has_ended(self, now_ns: int) -> bool:
+        """Whether it is certainly no longer valid. A proposal that Nuwa has not stored ends nothing."""
+        return self.successor is not None and self.successor[0].kept and now_ns > self.successor[1]
 
 
 class KeysChangeForNobody(Invariant):
@@ -162,6 +170,7 @@ class KeysChangeForNobody(Invariant):
         before = self._keys[fact.before]
         # If two proposals replace the same key, only the earlier end is certain.
         before.good_until_ns = min(before.good_until_ns, now_ns + fact.overlap_ns)
+        before.successor = key, now_ns + fact.overlap_ns
 
     @on("nuwa.applied")
     def _applied(self, now_ns: int, fact: Any) -> None:
@@ -179,7 +188,7 @@ class KeysChangeForNobody(Invariant):
             self.broken(
                 now_ns, f"{fact.subject} was given {fact.serial}, signed with {fact.key}, which is stored nowhere"
             )
-        elif now_ns > key.good_until_ns:
+        elif key.has_ended(now_ns):
             self.broken(
                 now_ns, f"{fact.subject} was given {fact.serial}, signed with {fact.key}, which is no longer valid"
             )
