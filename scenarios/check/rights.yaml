@@ -4,11 +4,12 @@ name: check-rights
 question: Do capabilities hold over changes of keys and of the authority, and does nobody get past a guard?
 description: >-
   For `feitian check`: the authority's key changes several times while its servers die and everybody renews what it holds;
-  then somebody on a compromised machine tries what it may not.
+  then somebody on a compromised machine tries what it may not. The first capabilities of all processes expire before the end,
+  and so does the first key.
 duration: 4500ms
 sample_every: 4500ms
 cluster: {machines_per_rack: 3}
-zhongkui: {session: 600ms, lifetime: 60s, renew_before: 59s, overlap: 60s, skew: 50ms}
+zhongkui: {session: 600ms, lifetime: 3300ms, renew_before: 2300ms, overlap: 3300ms, skew: 50ms}
 load:
   - {kind: key-rotation, name: keys, start: 300ms, every: 450ms, stop: 2400ms}
   - kind: attack

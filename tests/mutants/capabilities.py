@@ -75,4 +75,5 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-343", "both permissions of a request are checked on its first path", "generic", _LET_IN, edit(Endpoint.receive, "also.of(message)", "resource"), _PLATFORM),
     _m("OWN-344", "deleting a file needs only the permission to write", "generic", ("ZG1",), _deleting_needs_write, _PLATFORM),
     _m("OWN-345", "a renewed capability lives twice as long", "generic", ("ZG6",), edit(CredentialIssuer.renewed, "+ self._config.lifetime", "+ 2 * self._config.lifetime"), _RIGHTS),
+    _m("OWN-356", "the signatures of a replaced key stay valid for ever", "generic", ("ZG6",), edit(_verify.verify, "return Reason.KEY_OUT", "pass"), _RIGHTS),
 )  # fmt: skip

@@ -1,7 +1,8 @@
 name: check-rights
 question: Do capabilities hold over changes of keys and of the authority, and does nobody get past a guard?
 description: "For `feitian check`: the authority's key changes several times while its servers die and everybody
-  renews what it holds; then somebody on a compromised machine tries what it may not."
+  renews what it holds; then somebody on a compromised machine tries what it may not. The first capabilities of
+  all processes expire before the end, and so does the first key."
 seed: 1
 runs: 1
 duration: 4500ms
@@ -73,9 +74,9 @@ kuafu:
 zhongkui:
   servers: 3
   session: 600ms
-  lifetime: 1m
-  renew_before: 59s
-  overlap: 1m
+  lifetime: 3300ms
+  renew_before: 2300ms
+  overlap: 3300ms
   skew: 50ms
   verify_cpu: 120us
   sign_cpu: 38us
