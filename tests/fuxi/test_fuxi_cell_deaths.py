@@ -275,3 +275,16 @@ def test_launches_that_fail_are_told_and_cost_the_machine_its_health():
     cell.at(210, cell.fuxi.masters[0].daemon.kill)
     cell.run(240)
     assert [machine.name for machine in cell.core.context.machines if machine.disabled] == ["r1/m2"]
+
+
+def test_a_grant_that_is_lost_with_its_machine_before_it_was_sent_is_wanted_again():
+    cell = Cell()
+    cell.submit("a", Sweep(pieces=200, workers=200, piece_ns=1000 * 10**9))
+    cell.run(10)
+    master, context, now_ns = cell.kind.masters[0], cell.core.context, cell.sim.now
+    machine = next(one for one in context.machines if one.name != master.host.machine.name)
+    wanted = master.link.wanted(1)
+    context.apply(context.scheduler.freed("a", 1, machine.index, 1, now_ns), now_ns)
+    assert context.apps["a"].units[1].outstanding == wanted - 1
+    cell.core.machines.lose(machine, now_ns)
+    assert context.apps["a"].units[1].outstanding == wanted

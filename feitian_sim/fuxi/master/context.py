@@ -15,6 +15,7 @@ from feitian_sim.fuxi.facts import UnitsAskedBack, UnitsGranted
 from feitian_sim.fuxi.master.effects import Effect, Emit, Send
 from feitian_sim.fuxi.master.hard_records import AppRecord
 from feitian_sim.fuxi.master.outbox import AllowBox, GrantBox
+from feitian_sim.fuxi.messages import UnitDemand
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.scheduler import Move, Place, Scheduler
@@ -237,7 +238,7 @@ class MasterContext:
 
     # Holdings from the time of another FuxiMaster
 
-    def claimed(self, app: AppState, machine: MachineState) -> None:
+    def claimed(self, app: AppState, machine: MachineState, now_ns: int) -> None:
         """An application says that it holds units on a machine. If it does not, it gets a message that they are lost."""
         if machine.standing == "unknown":
             app.claims[machine.index] = None
@@ -245,14 +246,26 @@ class MasterContext:
         app.claims.pop(machine.index, None)
         there = self.scheduler.on_machine(machine.index)
         if not any(name == app.name and unit for name, unit, _, _, _ in there):
-            app.grants.lost(machine.name)
-            self.tell_app(app.name)
+            self.tell_lost(app, machine, now_ns)
 
-    def settle_claims(self, machine: MachineState) -> None:
+    def tell_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
+        """Tell an application that its units on a machine are lost.
+
+        It never learns of grants there that were not sent yet. It still waits for them, so they are wanted again.
+        """
+        for number, count in app.grants.lost(machine.name).items():
+            unit = app.units[number]
+            before = max(0, unit.outstanding)
+            unit.outstanding += count
+            again = UnitDemand(number, max(0, unit.outstanding) - before, unit.vector, unit.priority)
+            self.apply(self.scheduler.wants(app.name, [again], now_ns), now_ns)
+        self.tell_app(app.name)
+
+    def settle_claims(self, machine: MachineState, now_ns: int) -> None:
         """A machine has reported or is lost: check what applications say that they hold there."""
         for app in self.apps.values():
             if machine.index in app.claims:
-                self.claimed(app, machine)
+                self.claimed(app, machine, now_ns)
 
     # Messages
 

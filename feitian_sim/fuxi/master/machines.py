@@ -99,7 +99,7 @@ class Machines:
         machine.capacity = message.capacity
         for one in message.running:
             self._adopt(machine, one, one.allowed + one.returning)
-        context.settle_claims(machine)
+        context.settle_claims(machine, now_ns)
         moves = context.scheduler.machine_up(machine.index, machine.capacity)
         if was_lost:
             context.emit(MachineBack(machine.name))
@@ -206,10 +206,9 @@ class Machines:
         for name in there:
             app = context.apps.get(name)
             if app is not None:
-                app.grants.lost(machine.name)
-                context.tell_app(name)
+                context.tell_lost(app, machine, now_ns)
         # Before a machine has reported to this FuxiMaster, only its applications know what they have there.
-        context.settle_claims(machine)
+        context.settle_claims(machine, now_ns)
         context.apply(moves, now_ns)
         for one in self._mastered(machine):
             self._applications.master_ended(one.name, one.attempt, "machine-lost", now_ns)

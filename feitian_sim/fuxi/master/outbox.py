@@ -108,12 +108,14 @@ class GrantBox:
         """Add units that are to be given back between two instances."""
         self._asked[unit, machine] = self._asked.get((unit, machine), 0) + count
 
-    def lost(self, machine: str) -> None:
-        """A machine is lost: unsent changes on it are dropped."""
+    def lost(self, machine: str) -> dict[int, int]:
+        """A machine is lost: unsent changes on it are dropped. Returns the number of dropped grants by unit."""
+        dropped = {unit: count for (unit, there), count in self._more.items() if there == machine}
         for box in (self._more, self._less, self._asked):
             for key in [key for key in box if key[1] == machine]:
                 del box[key]
         self._lost[machine] = None
+        return dropped
 
     def disabled(self, machine: str) -> None:
         """A machine was disabled."""

@@ -60,19 +60,19 @@ class ResourceRequests:
             return
         context.apply(moves, now_ns)
         if not again:
-            self._look_at_claims(app, message)
+            self._look_at_claims(app, message, now_ns)
         if app.grants.under_way is not None:
             # The application master asked to register because of this message, or it is still on its way. Twice has no
             # effect.
             context.do(Send("grant", app.address, app.grants.under_way, app=app.name))
         context.tell_app(app.name)
 
-    def _look_at_claims(self, app: AppState, message: Register) -> None:
+    def _look_at_claims(self, app: AppState, message: Register, now_ns: int) -> None:
         """Check what the application holds from the time of another FuxiMaster: some of it may be gone since."""
         for name in dict.fromkeys(one.machine for one in message.holdings):
             index = self._context.index.get(name)
             if index is not None:
-                self._context.claimed(app, self._context.machines[index])
+                self._context.claimed(app, self._context.machines[index], now_ns)
 
     def _define(self, app: AppState, demands: tuple[UnitDemand, ...]) -> str:
         """Record new units; returns why one can never be granted, or an empty text."""
