@@ -65,6 +65,7 @@ from feitian_sim.checking.liveness import (
     RowsAreServedAgain,
     SilentSessionsEnd,
 )
+from feitian_sim.checking.member_changes import ChangesOfMembersEnd
 from feitian_sim.checking.monitoring import SilenceIsNoticed, monitoring_invariants
 from feitian_sim.checking.object_space import DeletedSpaceComesBack
 from feitian_sim.checking.packages import package_invariants
@@ -98,6 +99,7 @@ from feitian_sim.checking.schedule_bounds import bound_invariants
 from feitian_sim.checking.service_discovery import FoundAgain, NobodyDeadIsListed
 from feitian_sim.checking.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeNeverGoesBack
+from feitian_sim.checking.worker_stops import StoppedWorkersStayAway
 
 
 def invariants_for(config: CheckConfig, parts: Collection[str], more: Iterable[type[Invariant]] = ()) -> list[Invariant]:
@@ -129,6 +131,7 @@ def _all(config: CheckConfig) -> list[Invariant]:
         *pangu_invariants(config),
         *resource_invariants(config),
         *job_invariants(),
+        StoppedWorkersStayAway(),
         *bound_invariants(),
         *package_invariants(),
         *monitoring_invariants(),
@@ -226,6 +229,7 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded, installed: VersionsAr
         PagesAreServedAgain(config, recoverable),
         DeletedSpaceComesBack(config),
         OneLeaderStays(config, recoverable),
+        ChangesOfMembersEnd(config, recoverable),
         SilentSessionsEnd(config, tree, recoverable),
         NoticesArrive(config, tree, recoverable),
         NobodyDeadIsListed(config, recoverable),

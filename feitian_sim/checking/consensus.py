@@ -9,6 +9,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.checking.memberships import KnowsMembers, members_in
 
 Slot = tuple[str, int]
 Member = tuple[str, int]
@@ -168,8 +169,8 @@ class AppliedPrefix(Invariant):
             self._last[member] = fact.index
 
 
-class AcknowledgedIsDurable(Invariant):
-    """NW5: judged by what the disks hold at the instant of the answer."""
+class AcknowledgedIsDurable(KnowsMembers):
+    """NW5: judged by what the disks hold at the instant of the answer. A disk that was lost meanwhile still counts."""
 
     id = "NW5"
     needs = ("nuwa",)
@@ -178,17 +179,6 @@ class AcknowledgedIsDurable(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self._holders: dict[Slot, dict[int, None]] = {}
-        self._members: dict[str, int] = {}
-
-    @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: Any) -> None:
-        for (group, _), holders in self._holders.items():
-            if group == fact.group:
-                holders.pop(fact.member, None)
-
-    @on("replog.members")
-    def _size(self, now_ns: int, fact: Any) -> None:
-        self._members[fact.group] = fact.count
 
     @on("replog.accepted", "replog.learned", "replog.read_again")
     def _held(self, now_ns: int, fact: Any) -> None:
@@ -206,41 +196,39 @@ class AcknowledgedIsDurable(Invariant):
         if fact.error or fact.op not in ("create", "put", "delete", "multi"):
             return
         self.evaluated += 1
-        holders, members = self._holders.get(("nuwa", fact.zxid), {}), self._members.get("nuwa", 0)
-        if 2 * len(holders) <= members:
-            text = f"{fact.op} {fact.path} of {fact.owner} is slot {fact.zxid}, durable at {len(holders)} of {members}"
+        members = self.members_for("nuwa", fact.zxid)
+        holders = members.intersection(self._holders.get(("nuwa", fact.zxid), ()))
+        if 2 * len(holders) <= len(members):
+            text = (
+                f"{fact.op} {fact.path} of {fact.owner} is slot {fact.zxid}, durable at {len(holders)} of {len(members)}"
+            )
             self.broken(now_ns, text)
 
 
-class MembersChangeByOne(Invariant):
+class MembersChangeByOne(KnowsMembers):
     """NW14: membership changes."""
 
     id = "NW14"
     needs = ("members",)
     claim = "consecutive memberships differ by one member, so that their majorities overlap"
 
-    def __init__(self) -> None:
-        super().__init__()
-        self._sets: dict[str, dict[int, tuple[str, ...]]] = {}
-
     @on("replog.members_changed")
     def _changed(self, now_ns: int, fact: Any) -> None:
+        super()._changed(now_ns, fact)
         self.evaluated += 1
-        sets = self._sets.setdefault(fact.group, {})
-        members = tuple(fact.members.split(","))
-        known = sets.setdefault(fact.slot, members)
+        members, known = members_in(fact), self.memberships[fact.group][fact.slot]
         if known != members:
-            self.broken(now_ns, f"the members at slot {fact.slot} of {fact.group} are {known} and {members}")
-        before = max((slot for slot in sets if slot < fact.slot), default=None)
-        if before is not None and len({*sets[before]} ^ {*members}) != 1:
-            self.broken(now_ns, f"{fact.group}: {sets[before]} became {members} at slot {fact.slot}")
+            self.broken(now_ns, f"the members at slot {fact.slot} of {fact.group} are {sorted(known)} and {fact.members}")
+        before = self.members_for(fact.group, fact.slot)
+        if len(before ^ members) != 1:
+            self.broken(now_ns, f"{fact.group}: {sorted(before)} became {sorted(members)} at slot {fact.slot}")
 
 
 #: A ballot: group, number, proposer.
 Ballot = tuple[str, int, int]
 
 
-class PromisedBeforeUsed(Invariant):
+class PromisedBeforeUsed(KnowsMembers):
     """NW2b: phase 1 of Paxos ends before phase 2 begins (Lamport, "Paxos made simple", 2001).
 
     A promise that is not durable does harm only if its member dies at that moment and two leaders meet afterwards. That a
@@ -255,11 +243,6 @@ class PromisedBeforeUsed(Invariant):
         super().__init__()
         self._promised: dict[Ballot, dict[int, None]] = {}
         self._settled: dict[Ballot, None] = {}
-        self._members: dict[str, int] = {}
-
-    @on("replog.members")
-    def _counted(self, now_ns: int, fact: Any) -> None:
-        self._members[fact.group] = max(fact.count, self._members.get(fact.group, 0))
 
     @on("replog.promised")
     def _is_promised(self, now_ns: int, fact: Any) -> None:
@@ -279,7 +262,9 @@ class PromisedBeforeUsed(Invariant):
             return
         self.evaluated += 1
         promised = self._promised.get(ballot, {})
-        if 2 * len(promised) <= self._members.get(fact.group, 0) and not self._founds(ballot):
+        # The proposer may know any of the memberships as the latest.
+        is_won = any(2 * len(one.intersection(promised)) > len(one) for one in self.memberships[fact.group].values())
+        if not is_won and not self._founds(ballot):
             self.broken(
                 now_ns,
                 f"member {fact.member} accepted {fact.slot} under {ballot}, durably promised by {list(promised)} only",

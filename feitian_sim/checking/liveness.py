@@ -12,12 +12,13 @@ from typing import Any, ClassVar
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.coordination import TreeIsAsCommanded
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.memberships import KnowsMembers
 
 #: The most elections of a group that are accepted after the bound.
 _ELECTIONS = 2
 
 
-class Recoverable(Invariant):
+class Recoverable(KnowsMembers):
     """Whether the core can recover, by the members that lost their disks; used by other invariants."""
 
     id = "recoverable"
@@ -28,7 +29,6 @@ class Recoverable(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._members: dict[str, int] = {}
         self._blank: dict[str, dict[int, None]] = {}
         self._outside: dict[str, str] = {}
 
@@ -39,7 +39,7 @@ class Recoverable(Invariant):
     @on("replog.members")
     def _founded(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        self._members[fact.group] = fact.count
+        super()._founded(now_ns, fact)
 
     @on("replog.member_blank")
     def _lost(self, now_ns: int, fact: Any) -> None:
@@ -47,8 +47,8 @@ class Recoverable(Invariant):
 
     def why_not(self) -> str:
         """Why some group cannot recover; empty when all can."""
-        for group, lost in self._blank.items():
-            members = self._members.get(group, 0)
+        for group, blank in self._blank.items():
+            members, lost = len(self.members_for(group)), self.members_for(group).intersection(blank)
             if 2 * (members - len(lost)) <= members:
                 return f"{len(lost)} of {members} members of {group} lost their disks"
         return next(filter(None, self._outside.values()), "")

@@ -19,6 +19,7 @@ _PART_OF = {
     "replog": "nuwa",
     "nuwa.resource_touched": "lock",
     "nuwa.elected": "lock",
+    "nuwa.change_begun": "members",
     "nuwa.resolved": "rpc",
     "nuwa.watch_set": "nuwa-history",
     "nuwa.notice": "nuwa-history",
@@ -156,12 +157,24 @@ class _Owners:
         return before != owner
 
 
+class _Orders:
+    """The orders that Tubos have taken for each worker."""
+
+    def __init__(self) -> None:
+        self._began_with_stop: dict[tuple[str, str, int], bool] = {}
+
+    def is_overtaken(self, fact: Any) -> bool:
+        """Whether it is the order to start a worker whose first order was to stop it."""
+        return self._began_with_stop.setdefault((fact.machine, fact.app, fact.worker), fact.to_stop) and not fact.to_stop
+
+
 def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
     """Name, kind of fact and predicate of each probe. The predicates keep state for one run."""
     duel, changes, keys = _Duel(), _Changes(), _Keys()
     leaders = _Seen(lambda fact: fact.group)
     writers, logs = _Writers(), _Owners(lambda fact: str(fact.writer))
     blocks = _Owners(lambda fact: str(fact.holder).partition("~")[0])
+    ready = _Seen(lambda fact: (fact.machine, fact.app, fact.worker))
     commands = _Seen(lambda fact: (fact.server, fact.session, fact.sequence))
     return [
         ("a leader was elected after the first", "replog.leader_elected", leaders),
@@ -205,6 +218,17 @@ def probes_of_a_run() -> list[tuple[str, str, Predicate]]:
         ("a file was renamed", "pangu.record_chosen", lambda fact: fact.op == "rename"),
         ("corruption was found", "pangu.corruption_found", _always),
         ("a file operation was tried again", "pangu.operation", lambda fact: fact.retries > 0),
+        ("a server joined Nuwa", "nuwa.change_begun", lambda fact: bool(fact.joining)),
+        ("a server left Nuwa", "nuwa.change_begun", lambda fact: bool(fact.leaving)),
+        ("the stop of a worker overtook its start", "fuxi.worker_ordered", _Orders().is_overtaken),
+        ("", "fuxi.worker_ready", ready),
+        (
+            "a worker was killed while it started",
+            "fuxi.process_ended",
+            lambda fact: fact.unit > 0 and fact.why in ("stopped", "revoked", "ended") and not ready(fact),
+        ),
+        ("a process ended while its Tubo was down", "fuxi.end_unheard", lambda fact: fact.by == "tubo"),
+        ("a worker ended while its master did not answer", "fuxi.end_unheard", lambda fact: fact.by == "application"),
         ("a call was denied", "zhongkui.denied", _always),
         ("", "replog.leader_elected", changes.elected),
         ("", "nuwa.watch_set", changes.set_watch),

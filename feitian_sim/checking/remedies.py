@@ -25,7 +25,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
     {
         **dict.fromkeys(("PG1", "PG5", "PG5D", "PG6", "PG7", "PG8T", "PG11"), _WRITES),
         **dict.fromkeys(("PG17", "PG18", "PG19", "PG20"), _CODED),
-        **dict.fromkeys(("FX1", "FX2", "FX5", "FX6", "FX10j", "FX11", "FX12", "FX13", "FX14"), _JOBS),
+        **dict.fromkeys(("FX1", "FX2", "FX5", "FX6", "FX8s", "FX10j", "FX11", "FX12", "FX13", "FX14"), _JOBS),
         **dict.fromkeys(("DY1", "DY2", "DY3", "DY3R", "DY4", "DY5"), _ROLLOUT),
         **dict.fromkeys(("NW10", "NW10a", "NW10L"), _WATCHES),
         **dict.fromkeys(("FX15", "FX16"), _PACKAGES),
@@ -45,6 +45,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "NW11": "add a load of kind lock",
         "NW12": "a command must be sent twice: add a load of kind nuwa-history, with a profile that loses messages",
         "NW13": "a server must restart from a snapshot: make nuwa.log.snapshot_every smaller than the number of writes",
+        **dict.fromkeys(("NW14", "NW14L"), "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"),
         "NW16": "give the rpc load servers that are found by a nuwa:// name",
         "KF1": "give the rpc load calls that run at most once",
         "KF4": "flows must wait for credit: give the rpc load larger requests, or kuafu a smaller window",

@@ -75,6 +75,12 @@ class FaultSampler:
         lasts_us = min(int(self.between(shortest_ms, longest_ms) * (self._haste if hasty else 1.0) * 1000), left_us)
         return {"at": f"{at_us}us", "duration": f"{lasts_us}us"}
 
+    def much_of_the_phase(self) -> Line:
+        """``at`` and ``duration`` of a fault that lasts for half of the phase or more, and ends before it does."""
+        until_us = self._until_ns // _US
+        lasts_us = int((0.5 + 0.4 * self.stream.uniform()) * until_us)
+        return {"at": f"{int(self.stream.uniform() * (until_us - lasts_us))}us", "duration": f"{lasts_us}us"}
+
     @property
     def until(self) -> str:
         """The end of the phase."""

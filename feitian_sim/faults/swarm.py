@@ -17,13 +17,12 @@ from types import MappingProxyType
 from feitian_sim.faults.cluster_names import rack_of
 from feitian_sim.faults.fault_sampler import FaultSampler, FaultTargets, Line
 from feitian_sim.faults.leader_conflicts import alone, bridge, chairs, crash_when_asked, forgetful
+from feitian_sim.faults.rare_races import CHUNK_SERVERS, TUBOS, absence, unwatched
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.random_streams import stream_key
 
 _MS = 1_000_000
 _US = 1_000
-_CHUNK_SERVERS = "pangu.chunkserver"
-_TUBOS = "fuxi.tubo"
 
 
 def _kill(draw: FaultSampler) -> Line:
@@ -229,7 +228,7 @@ def _rot(draw: FaultSampler) -> Line:
 
 
 def _disk_of_chunks(draw: FaultSampler) -> Line:
-    return {"machine": draw.of(draw.targets.roles[_CHUNK_SERVERS]), "mode": "one"}
+    return {"machine": draw.of(draw.targets.roles[CHUNK_SERVERS]), "mode": "one"}
 
 
 def _astray(draw: FaultSampler) -> Line:
@@ -242,7 +241,7 @@ def _stale(draw: FaultSampler) -> Line:
 
 
 def _full(draw: FaultSampler) -> Line:
-    target = _disk_of_chunks(draw) if _CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
+    target = _disk_of_chunks(draw) if CHUNK_SERVERS in draw.targets.roles and draw.chance(0.6) else draw.disk()
     return {"kind": "disk-full", **draw.when(2000, 50), "free": draw.of(("0B", "0B", "64KiB", "2MiB")), "target": target}
 
 
@@ -276,7 +275,7 @@ def _dark_rack(draw: FaultSampler) -> Line:
 
 
 def _no_launch(draw: FaultSampler) -> Line:
-    target: Line = {"role": _TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
+    target: Line = {"role": TUBOS, "mode": "percent", "value": draw.of((1, 25, 50, 100))}
     return {"kind": "process-launch-fail", **draw.when(2000, 100), "target": target}
 
 
@@ -292,7 +291,7 @@ def _runaway(draw: FaultSampler) -> Line:
 
 
 #: Each family with the function that draws one strike. The names are also those of random streams.
-FAMILIES: Mapping[str, Callable[[FaultSampler], Line]] = MappingProxyType(
+FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingProxyType(
     {
         "kill": _kill,
         "crash": _crash,
@@ -330,6 +329,8 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line]] = MappingProxyType(
         "no-launch": _no_launch,
         "leak": _leak,
         "runaway": _runaway,
+        "absence": absence,
+        "unwatched": unwatched,
         "chairs": chairs,
         "crash-when-asked": crash_when_asked,
         "alone": alone,
@@ -343,7 +344,7 @@ _AIMED = ("chairs", "crash-when-asked", "alone", "bridge", "forgetful")
 _ON_DISKS = ("slow-disk", "torn", "io", "rot", "astray", "stale", "full")
 #: Families that need a role.
 _ON_ROLE = MappingProxyType(
-    {"rot": _CHUNK_SERVERS, "astray": _CHUNK_SERVERS, "stale": _CHUNK_SERVERS, "no-launch": _TUBOS}
+    dict.fromkeys(("rot", "astray", "stale", "absence"), CHUNK_SERVERS) | dict.fromkeys(("no-launch", "unwatched"), TUBOS)
 )
 #: Families that are on less often: their effects are close to those of other families.
 _RARE = ("astray", "stale", "full", "narrow", "one-message", "switch", "dark-rack", "no-launch", "leak", "runaway")
@@ -383,6 +384,7 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
         "duels": Profile(
             {"chairs": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5}, 4
         ),
+        "races": Profile({"absence": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
         "amnesia": Profile({"alone": 1.0, "bridge": 1.0, "forgetful": 1.0}, 3),
         "none": Profile({}, 0),
     }
@@ -402,14 +404,20 @@ def _can_strike(family: str, targets: FaultTargets) -> bool:
     return family not in _AIMED or bool(targets.groups)
 
 
+def _strike(family: str, draw: FaultSampler) -> list[Line]:
+    drawn = FAMILIES[family](draw)
+    return drawn if isinstance(drawn, list) else [drawn]
+
+
 def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
     """The kinds of faults that :func:`draw_faults` can draw; they are found by drawing many strikes of each family."""
     families = {*PROFILES[profile].on, *(PROFILES["crash-heavy"].on if profile == "swarm" else ())}
     return {
-        strike(draw)["kind"]
-        for family, strike in FAMILIES.items()
+        line["kind"]
+        for family in FAMILIES
         if family in families and _can_strike(family, targets)
         for draw in [FaultSampler(Stream(stream_key(0, 0, "kinds", family, "")), targets, until_ns)] * _SAMPLES
+        for line in _strike(family, draw)
     }
 
 
@@ -431,7 +439,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
     haste = (1.0, 1.0, 0.3, 0.1)[mood.integer(4)]
     if profile == "swarm" and mood.uniform() < _CRASHING:
         chosen = PROFILES["crash-heavy"]
-    for family, strike in FAMILIES.items():
+    for family in FAMILIES:
         likely = chosen.on.get(family, 0.0)
         if not likely or not _can_strike(family, targets):
             continue
@@ -439,7 +447,7 @@ def draw_faults(profile: str, targets: FaultTargets, stream: Callable[[str], Str
         if not draw.chance(likely):
             continue
         for _ in range(1 + draw.stream.integer(chosen.strikes)):
-            lines.append(strike(draw))
+            lines += _strike(family, draw)
     return lines
 
 

@@ -37,6 +37,25 @@ class MemoryOverused(Fact):
     due_ns: int
 
 
+@fact("fuxi.worker_ordered", canonical=False, detail=True)
+class WorkerOrdered(Fact):
+    """A Tubo has taken an order to start a worker, or to stop it."""
+
+    machine: str
+    app: str
+    worker: int
+    to_stop: bool
+
+
+@fact("fuxi.end_unheard", canonical=False, detail=True)
+class EndUnheard(Fact):
+    """The end of a process was not heard at once: its ``tubo`` was down, or its ``application`` did not answer."""
+
+    machine: str
+    app: str
+    by: str
+
+
 @fact("fuxi.work_begun", canonical=False, detail=True)
 class WorkBegun(Fact):
     """A worker has begun a piece of work; for a job ``task/instance/attempt``."""

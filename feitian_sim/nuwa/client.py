@@ -60,8 +60,8 @@ class PendingOperation:
 class NuwaClient:
     """One session with its operations and watches.
 
-    ``servers``: those that it knows at first. It learns of others from its server. ``first``: place of the server that is
-    tried first.
+    ``configured()``: the servers in its machine's configuration. It learns of others from its server, and reads the
+    configuration again when it has tried all that it knows. ``first``: place of the server that is tried first.
     """
 
     def __init__(
@@ -69,7 +69,7 @@ class NuwaClient:
         sim: Simulation,
         owner: Owner,
         endpoint: Endpoint,
-        servers: Servers,
+        configured: Callable[[], Servers],
         config: NuwaConfig,
         elision: HeartbeatElision,
         name: str,
@@ -83,8 +83,9 @@ class NuwaClient:
         self.machine: Machine = endpoint.machine
         #: The session's time is measured by the monotonic reading of the machine's clock.
         self._clock = self.machine.clock
+        self._configured = configured
         #: The cell's servers, as far as it knows.
-        self.servers = servers
+        self.servers = servers = configured()
         self._addresses = dict(servers)
         self._config = config
         self._elision = elision
@@ -314,6 +315,12 @@ class NuwaClient:
 
     def _next_server(self) -> int:
         """The number of the server to try after the present one."""
+        last = self.servers[-1][0]
+        if self.server >= last:
+            # All that it knows may have been replaced while it was out of touch.
+            newer = tuple([server for server in self._configured() if server[0] > last])
+            self.servers += newer
+            self._addresses.update(newer)
         return next((number for number, _ in self.servers if number > self.server), self.servers[0][0])
 
     def _learn_servers(self, reply: Reply) -> None:

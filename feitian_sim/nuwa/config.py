@@ -2,10 +2,42 @@
 
 from __future__ import annotations
 
-from pydantic import Field
+from itertools import accumulate
+from typing import Literal
+
+from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
 from feitian_sim.replog import ReplogConfig
+
+
+class MemberOrder(StrictModel):
+    """An operator's order to change the servers of Nuwa while it serves."""
+
+    kind: Literal["add", "remove", "replace"] = Field(
+        description="Whether a server joins, leaves, or leaves after another has joined."
+    )
+    at: Duration = Field(description="When it is given, in time units; no default. It waits for earlier orders.")
+    machine: str = Field(min_length=1, description="The machine whose server joins (add), or leaves: r3/m0.")
+    by: str = Field(default="", description="replace: the machine whose server joins; default none.")
+
+    @model_validator(mode="after")
+    def _names_a_successor(self) -> MemberOrder:
+        if self.kind == "replace" and not self.by:
+            raise ValueError("replace needs the machine of the new server: add by: r3/m0")
+        if self.kind != "replace" and self.by:
+            raise ValueError(f"by goes with kind: replace, not with {self.kind}")
+        return self
+
+    @property
+    def leaving(self) -> str:
+        """The machine whose server leaves; empty for none."""
+        return "" if self.kind == "add" else self.machine
+
+    @property
+    def joining(self) -> str:
+        """The machine whose server joins; empty for none."""
+        return self.machine if self.kind == "add" else self.by
 
 
 class NuwaConfig(StrictModel):
@@ -63,3 +95,22 @@ class NuwaConfig(StrictModel):
         "in time units; default 10us. Source: as read_cpu.",
     )
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The servers' replicated log.")
+    orders: tuple[MemberOrder, ...] = Field(
+        default=(), description="Changes of the servers during the run; default none."
+    )
+    replace_lost_every: Duration | None = Field(
+        default=None,
+        gt=0,
+        description="Interval at which an operator looks for servers that have lost their disks, and replaces each by "
+        "one on a spare machine, in time units. Default: never.",
+    )
+
+    @property
+    def changes_members(self) -> bool:
+        """Whether an operator may change the servers."""
+        return bool(self.orders) or self.replace_lost_every is not None
+
+    def fewest(self, servers: int) -> int:
+        """The smallest number of servers that the orders leave at any time, of so many at the beginning."""
+        orders = sorted(self.orders, key=lambda order: order.at)
+        return min(accumulate((bool(order.joining) - bool(order.leaving) for order in orders), initial=servers))

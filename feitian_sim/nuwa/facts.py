@@ -32,11 +32,22 @@ class SessionExpired(Fact):
 
 @fact("nuwa.server_replaced")
 class ServerReplaced(Fact):
-    """The server at the address ``leaving`` was replaced by the one at ``joining``, as ordered at ``start_ns``."""
+    """The server at the address ``leaving`` was replaced by the one at ``joining``, as ordered at ``start_ns``.
+
+    One of the two is empty where a server was only added or removed.
+    """
 
     leaving: str
     joining: str
     start_ns: int
+
+
+@fact("nuwa.change_begun", canonical=False, detail=True)
+class ChangeBegun(Fact):
+    """The operator begins a change of members: the machines whose servers leave and join, empty for none."""
+
+    leaving: str
+    joining: str
 
 
 @fact("nuwa.operation", canonical=False)

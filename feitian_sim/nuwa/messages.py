@@ -150,7 +150,10 @@ class Touch:
 
 @record
 class ReplaceServer:
-    """Operator to leader: replace the server at the address ``leaving`` by the newcomer at ``joining``."""
+    """Operator to leader: replace the server at the address ``leaving`` by the newcomer at ``joining``.
+
+    With one address empty, a server is only added or removed.
+    """
 
     leaving: str
     joining: str

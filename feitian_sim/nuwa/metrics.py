@@ -150,8 +150,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.server_replacement_s",
         "s",
-        "Time from the operator's order to replace a server until the old one had left (nuwa.server_replaced: time_s - "
-        "start_s). A replacement that has not ended counts with the time until the end of the run.",
+        "Time from the operator's order to add, remove or replace a server until that was done (nuwa.server_replaced: "
+        "time_s - start_s). A change that has not ended counts with the time until the end of the run.",
         lasted("nuwa.server_replaced"),
         statistics=True,
     ),

@@ -1,4 +1,4 @@
-"""The operator of Nuwa: replaces one server by another while the cell serves.
+"""The operator of Nuwa: adds, removes or replaces a server while the cell serves.
 
 It repeats its order until the leader answers that the old server has left; each time the leader goes one step further.
 A successor of the operator may give the same order again.
@@ -28,22 +28,33 @@ class NuwaOperator:
         self._config = config
         self._learn = learn
 
-    def replace(self, leaving: str, joining: str, done: Callable[[str], object]) -> None:
-        """Replace the server at one address by the newcomer at another, which must run.
+    def replace(self, leaving: str, joining: str, done: Callable[[str], object]) -> Callable[[], None]:
+        """Replace the server at one address by the newcomer at another, which must run; either may be empty.
 
-        ``done("")`` when the old one may be stopped; with a text when the operator may not do that.
+        ``done("")`` when the old one may be stopped; with a text when the operator may not do that. Call the result
+        to withdraw the order.
         """
         sim, order, start_ns = self._endpoint.sim, ReplaceServer(leaving, joining), self._endpoint.sim.now
         number = sim.unfinished.begin(start_ns, ServerReplaced.kind, "ordered")
-        turn = 0
+        known = [address for _, address in self._servers]
+        if len(known) == 1 and joining:
+            # The only server knows no leader once it has left.
+            known.append(joining)
+        turn, is_withdrawn = 0, False
+
+        def withdraw() -> None:
+            nonlocal is_withdrawn
+            is_withdrawn = True
+            sim.unfinished.end(number)
 
         def ask(address: str) -> None:
-            self._endpoint.call(address, order, self._config.request_deadline, answered, failed)
+            if not is_withdrawn:
+                self._endpoint.call(address, order, self._config.request_deadline, answered, failed)
 
         def again(address: str = "") -> None:
             nonlocal turn
             turn += 1
-            other = address or self._servers[turn % len(self._servers)][1]
+            other = address or known[turn % len(known)]
             self._endpoint.owner.call_later(self._config.retry, ask, other)
 
         def waits(what: str) -> None:
@@ -52,6 +63,8 @@ class NuwaOperator:
             number = sim.unfinished.begin(start_ns, ServerReplaced.kind, what)
 
         def answered(answer: Replacement) -> None:
+            if is_withdrawn:
+                return
             if answer.waits_for:
                 waits(answer.waits_for)
                 again(answer.leader)
@@ -70,3 +83,4 @@ class NuwaOperator:
                 again()
 
         ask(self._servers[0][1])
+        return withdraw

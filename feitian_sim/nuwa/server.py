@@ -147,6 +147,11 @@ class NuwaServer:
         """The disk that holds its log."""
         return self.machine.disks[-1]
 
+    @property
+    def has_lost_its_disk(self) -> bool:
+        """Whether its disk has failed, or it has started without its journal. Then it votes no more."""
+        return self.disk.failed or (self.log is not None and not self.log.replica.is_voter)
+
     def boot(self, owner: Owner) -> None:
         """Begin an incarnation."""
         self._owner = owner
@@ -232,7 +237,7 @@ class NuwaServer:
         """Go one step further in replacing a server."""
         log, order = self.log, call.message
         leaving, joining = self._group.number_of(order.leaving), self._group.number_of(order.joining)
-        if leaving is None or joining is None:
+        if (order.leaving and leaving is None) or (order.joining and joining is None):
             call.reply(Replacement("there is no such server", ""))
         elif log is None or not log.is_leader:
             leader = log.leader if log is not None else None

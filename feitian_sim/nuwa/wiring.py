@@ -230,7 +230,7 @@ class NuwaCell:
             self._sim,
             owner,
             endpoint,
-            self.configured,
+            lambda: self.configured,
             self._config,
             self.signs,
             name,

@@ -1,6 +1,7 @@
 """Replacement of a member by a newcomer, in steps between which the group always has its full majority. Pure.
 
-The newcomer learns the log first, then it becomes a member, and then the other member leaves.
+The newcomer learns the log first, then it becomes a member, and then the other member leaves. Without a newcomer a
+member only leaves, and without a leaving member one only joins.
 """
 
 from __future__ import annotations
@@ -10,8 +11,8 @@ from collections.abc import Callable
 
 def next_members(
     members: tuple[int, ...],
-    leaving: int,
-    joining: int,
+    leaving: int | None,
+    joining: int | None,
     has_learned: bool,
     is_held_by: Callable[[tuple[int, ...]], bool],
 ) -> tuple[tuple[int, ...] | None, str]:
@@ -22,9 +23,12 @@ def next_members(
     """
     if joining in members and leaving not in members:
         return None, ""
+    if joining is None and leaving not in members:
+        # A deposed leader may not know yet that this member has joined.
+        return None, "" if is_held_by(members) else "a majority does not answer"
     if not has_learned:
         return None, "the newcomer learns the log"
-    if joining in members:
+    if joining is None or joining in members:
         wanted, waits_for = [one for one in members if one != leaving], "the old member leaves"
     else:
         wanted, waits_for = sorted((*members, joining)), "the newcomer becomes a member"

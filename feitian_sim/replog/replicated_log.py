@@ -162,7 +162,7 @@ class ReplicatedLog:
         self._trace: DurabilityTrace | None = None
         if any(map(sim.facts.wants, TRACED_FACTS)):
             self._trace = DurabilityTrace(sim, group.name, me, group.texts)
-            sim.emit(GroupFounded(group.name, len(group.members)))
+        sim.trace(GroupFounded, group.name, len(group.members))
         for message in MESSAGES:
             endpoint.hear(message, self._hear, _MEMBERS)
         owner.on_death(self._died)
@@ -175,7 +175,7 @@ class ReplicatedLog:
     def _begin(self, newcomer: bool) -> None:
         group = self._group
         founding = self.me not in group.founders and not newcomer and self._store.is_empty
-        if founding:
+        if founding or newcomer:
             group.founders[self.me] = None
         blank = self._store.was_damaged or (self._store.is_empty and not newcomer and not founding)
         if founding:
@@ -307,22 +307,22 @@ class ReplicatedLog:
         self._carry_out(self.replica.change_members((on_result, on_lost), members, self._clock.monotonic_ns))
         self._resume_heartbeats()
 
-    def replace_member(self, leaving: int, joining: int) -> str:
+    def replace_member(self, leaving: int | None, joining: int | None) -> str:
         """At the leader: go one step further in replacing a member. Returns what that waits for; empty: it is done."""
         self._count_elided_heartbeats()
         now_ns, replica = self._clock.monotonic_ns, self.replica
-        if self._newcomer[0] != joining:
+        if joining is not None and self._newcomer[0] != joining:
             self._newcomer = (joining, replica.chosen)
         members, waits_for = next_members(
             replica.members,
             leaving,
             joining,
-            replica.known_by(joining) >= self._newcomer[1],
+            joining is None or replica.known_by(joining) >= self._newcomer[1],
             lambda members: replica.is_held_by(members, now_ns),
         )
         if members is not None:
             self.change_members(members, _ignore, _ignore)
-        elif waits_for and joining not in replica.members:
+        elif waits_for and joining is not None and joining not in replica.members:
             self._carry_out(replica.greet(joining, now_ns))
         return waits_for
 

@@ -49,6 +49,8 @@ class CellContext:
         self.cells: dict[type[Any], Any] = {}
         #: Every process that a fault can reach.
         self.daemons: list[Daemon] = []
+        #: Called with each process that is installed during the run.
+        self.on_installed: list[Callable[[Daemon], object]] = []
         #: For each role that elects a leader: the name of the leader's machine, or None while there is no leader.
         self.leaders: dict[str, Callable[[], str | None]] = {}
         #: Roles of which a majority must run.
@@ -135,6 +137,11 @@ class CellContext:
         """Start a process when the cell is built, and let faults reach it."""
         self.daemons.append(daemon)
         self._hosted.append(daemon)
+
+    def installed_later(self, daemon: Daemon) -> None:
+        """Let faults reach a process that is installed during the run."""
+        for installed in self.on_installed:
+            installed(daemon)
 
     def election(self, service: str, directory: str, session_ns: int) -> LeaderElection:
         """The election of the leader of ``nuwa://cell/service``; candidates have sessions of ``session_ns``."""

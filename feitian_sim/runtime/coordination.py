@@ -15,10 +15,12 @@ if TYPE_CHECKING:
     from feitian_sim.runtime.cell_context import CellContext
 
 ROLE = "nuwa.server"
+_OPERATOR_PORT = 7204
 
 
 def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     """A Nuwa cell. Its servers start last, when all sessions and files that exist since before time 0 are prepared."""
+    from feitian_sim.nuwa.member_changes import MemberChanges
     from feitian_sim.nuwa.wiring import NuwaCell
 
     nuwa = NuwaCell(context.datacenter, context.kuafu, context.identities, context.machines(ROLE), config)
@@ -32,6 +34,11 @@ def build(context: CellContext, config: NuwaConfig) -> NuwaCell:
     context.leaders[ROLE] = lambda: nuwa.leader.machine.name if nuwa.leader is not None else None
     context.at_start.append(nuwa.start)
     context.at_end.append(tell_states)
+    if config.changes_members:
+        machine, owner = context.datacenter.client_machines[0], context.sim.owner("nuwa.operator")
+        endpoint = context.kuafu.endpoint(owner, machine, _OPERATOR_PORT, context.identities.operator())
+        changes = MemberChanges(nuwa, context.datacenter.machines, endpoint, config, context.installed_later)
+        context.at_start.append(changes.start)
     return nuwa
 
 
@@ -42,6 +49,7 @@ NUWA = Subsystem(
     build=build,
     roles={ROLE: one_per_rack("servers", place=1)},
     quorums=(ROLE,),
+    features=lambda config, _: ("members",) if config.changes_members else (),
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
     refusals=SERVER_ERRORS,

@@ -10,7 +10,7 @@ from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import Problem
-from feitian_sim.scenario.roles import LOG_ROLES, roles
+from feitian_sim.scenario.roles import log_sizes
 from feitian_sim.workloads.validation import load_names
 
 
@@ -37,9 +37,8 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(
             ("check", "converge"), "faults_until and converge together must leave time before the end to judge: duration"
         )
-    hosted = roles(scenario)
     # The smallest group survives least, so what is right for it is right for all.
-    for members, role in sorted((len(hosted[role]), role) for role in LOG_ROLES if role in hosted):
+    for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):
         if text := _no_majority(check.budget, role, members):
             key = "servers_down" if check.budget.down_of(members) > (members - 1) // 2 else "disks_lost"
             yield draft.problem(("check", "budget", key), text)

@@ -29,6 +29,7 @@ from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, rollouts_have_ended
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.fuxi_checks import fuxi_is_possible, jobs_fit_a_machine, packages_are_somewhere
 from feitian_sim.scenario.instance_checks import hosts_are_machines, images_fit_on_disks, instances_are_possible
+from feitian_sim.scenario.member_checks import members_can_change
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.object_checks import objects_are_possible
 from feitian_sim.scenario.partial_scenario import Draft
@@ -479,6 +480,7 @@ CHECKS: tuple[Check, ...] = (
     fault_names_are_unique,
     targets_exist,
     operations_make_sense,
+    members_can_change,
     fuxi_is_possible,
     jobs_fit_a_machine,
     packages_are_somewhere,

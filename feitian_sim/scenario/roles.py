@@ -13,13 +13,21 @@ from feitian_sim.scenario.model import Scenario
 MASTER_ROLE = "pangu.master"
 NUWA_ROLE = "nuwa.server"
 PROXY_ROLE = "kuafu.proxy"
-#: Roles whose processes are the members of a replicated log.
-LOG_ROLES = (NUWA_ROLE, MASTER_ROLE, "dayu.master")
+_LOG_ROLES = (NUWA_ROLE, MASTER_ROLE, "dayu.master")
 
 
 def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
     """Each role with the names of its machines, in the order of the hardware."""
     return _placed(scenario, machines_added_later(scenario))
+
+
+def log_sizes(scenario: Scenario) -> dict[str, int]:
+    """Each role whose processes form a replicated log, with the fewest members that it has at any time."""
+    hosted = roles(scenario)
+    sizes = {role: len(hosted[role]) for role in _LOG_ROLES if role in hosted}
+    if scenario.nuwa is not None and NUWA_ROLE in sizes:
+        sizes[NUWA_ROLE] = max(1, scenario.nuwa.fewest(sizes[NUWA_ROLE]))
+    return sizes
 
 
 def machines_added_later(scenario: Scenario) -> tuple[str, ...]:

@@ -181,8 +181,10 @@ class Platform:
         )
         for begin in (*self.context.at_start, *(load.start for load in self.loads)):
             begin()
+        daemons = [*self.context.daemons, *self.kuafu.daemons]
+        self.context.on_installed.append(daemons.append)
         #: Every process that a fault can reach.
-        self.daemons: Sequence[Daemon] = (*self.context.daemons, *self.kuafu.daemons)
+        self.daemons: Sequence[Daemon] = daemons
         liveness = scenario.check.liveness if scenario.check is not None else None
         faults.install(
             self.sim,

@@ -27,6 +27,7 @@ from tests.mutants import (
     partitions,
     ports,
     queries,
+    races,
     reads,
     replicas,
     rights,
@@ -67,11 +68,11 @@ MUTANTS: tuple[Mutant, ...] = (
     *instances.MUTANTS,
     *stripes.MUTANTS,
     *replicas.MUTANTS,
+    *races.MUTANTS,
 )
 
 #: Rows of the catalogue that are not planted here, and why.
 NOT_HERE: dict[str, str] = {
-    "NW-10": "no scenario changes members; played by hand in tests/paxos/test_planted.py (new members at once)",
     "NW-14": "what a member learns while it catches up counts for no quorum, so there is no early word to give",
     "PG-09": "who stays primary too long is asked by nobody, since clients watch the lease as well, and versions fence it; PG6 looks",
     "PG-04": "whom a primary blames costs tries alone: the master asks every replica itself before the chunk goes on",
@@ -93,7 +94,6 @@ JUSTIFIED: dict[str, str] = {
     "FX14": "who takes less than the machines allow either holds more than they have, which FX1 sees as it begins, or computes "
     "less than it should, which FX13 sees of each instance; this one rests on neither's reasoning, only on their facts",
     "G1": "the kernel refuses an event of the past; this one looks at the facts, should anybody ever emit them otherwise",
-    "NW14": "no check changes members; NW-10 is played by hand in tests/paxos, and this one is on wherever members change",
     "PG4": "racks of check/chunks have fewer machines than a chunk has replicas, and of two replicas on one machine PG12 tells first "
     "(PG-11): the machine is busy as source and as target; this one looks at what came of it, wherever racks are larger",
     "PG5": "of writes under a version that was left behind (PG-01) PG7 and PG2 mostly tell first: one of them is acknowledged or "

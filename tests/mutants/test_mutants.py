@@ -29,8 +29,8 @@ _QUICK = (
     "OWN-230", "OWN-239", "OWN-242", "OWN-243", "OWN-246", "OWN-248", "OWN-250", "OWN-252", "OWN-253",
     "OWN-260", "OWN-261", "OWN-262", "DY-01", "OWN-265", "OWN-266", "OWN-267", "OWN-268", "OWN-270",
     "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-03", "OD-06", "RD-03",
-    "OWN-280", "OWN-281", "OWN-282", "OWN-283",
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
+    "OWN-280", "OWN-281", "OWN-282", "OWN-283", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
 )  # fmt: skip
 _SEEDS = 40
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
@@ -41,7 +41,7 @@ _FOUND_BY = {
     "OWN-94": 1, "OWN-133": 25, "OWN-140": 3, "OWN-143": 11, "OWN-47": 8, "OWN-92": 7, "OWN-68": 1, "OWN-69": 1,
     "OWN-71": 1, "OWN-120": 7, "OWN-121": 1, "OWN-224": 13, "OWN-227": 4, "OWN-210": 4, "RD-03": 1, "OD-03": 1,
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
-    "EC-01": 2,
+    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 15, "OWN-363": 2,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")

@@ -27,7 +27,7 @@ from feitian_sim.fuxi.ports import MASTER_ROLE as FUXI_MASTER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.scenario import Loaded, Scenario, load
-from feitian_sim.scenario.roles import LOG_ROLES, MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, roles
+from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, log_sizes, roles
 from feitian_sim.services.ace.ports import CONTROL_ROLE
 from feitian_sim.services.ecs.ports import MASTER_ROLE as ECS_MASTER_ROLE
 from feitian_sim.shennong.ports import SERVICE_ROLES
@@ -107,7 +107,7 @@ class Arena:
             max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
         )
         #: Members that may be down in every replicated log.
-        self._down = min((check.budget.down_of(len(hosted[role])) for role in LOG_ROLES if role in hosted), default=0)
+        self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
         self._knobs = {
             key: [(value, _parsed(loaded, key, value)) for value in values] for key, values in check.knobs.items()
         }
@@ -137,6 +137,10 @@ class Arena:
     def _budget(self, lost_instead: int) -> BudgetConfig:
         """The budget of a seed in which so many servers lose their disks instead of being down."""
         budget = self.check.budget
+        nuwa = self.loaded.scenario.nuwa
+        if budget.servers_down is None and nuwa is not None and nuwa.orders:
+            # The default depends on the number of members, which may shrink.
+            budget = budget.model_copy(update={"servers_down": self._down})
         traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
         return budget.model_copy(update=traded) if lost_instead else budget
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.fuxi.process_table import AppHere
+from feitian_sim.fuxi.trace_facts import EndUnheard
 from feitian_sim.fuxi.worker_messages import WorkersGone
 from feitian_sim.kuafu import CallError, Endpoint
 
@@ -38,6 +39,7 @@ class ExitNotifier:
     def _call(self, app: AppHere, message: WorkersGone, ends: list[_End]) -> None:
         def failed(_: CallError) -> None:
             app.gone += ends
+            self._endpoint.sim.trace(EndUnheard, self._machine, app.name, "application")
             self._endpoint.owner.call_later(self._retry_ns, self.tell, app)
 
         if app.address:

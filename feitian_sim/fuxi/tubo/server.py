@@ -26,7 +26,14 @@ from feitian_sim.fuxi.process_table import (
     ProcessTable,
     WorkerProcess,
 )
-from feitian_sim.fuxi.trace_facts import BooksAudited, MachineOffered, MemoryOverused, amounts_of
+from feitian_sim.fuxi.trace_facts import (
+    BooksAudited,
+    EndUnheard,
+    MachineOffered,
+    MemoryOverused,
+    WorkerOrdered,
+    amounts_of,
+)
 from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start, TakenIn, TellApp
 from feitian_sim.fuxi.tubo.environment import TuboParts
 from feitian_sim.fuxi.tubo.exit_notifier import ExitNotifier
@@ -124,6 +131,7 @@ class TuboServer:
                 self._tell_overuse(process)
         unreaped, self.table.unreaped = self.table.unreaped, []
         for process in unreaped:
+            self._sim.trace(EndUnheard, self.machine.name, process.app.name, "tubo")
             self._died(process)
         for app in self.table.apps.values():
             if app.gone:
@@ -174,9 +182,16 @@ class TuboServer:
                 call.fail(answer)
             else:
                 call.reply(answer)
+                if self._sim.facts.wants(WorkerOrdered):
+                    self._tell_order(call.message)
             self._run(effects)
 
         return ordered
+
+    def _tell_order(self, order: object) -> None:
+        if isinstance(order, (StartWorkers, StopWorkers)):
+            for worker in order.workers:
+                self._sim.emit(WorkerOrdered(self.machine.name, order.app, worker, isinstance(order, StopWorkers)))
 
     # What the core decides
 

@@ -112,6 +112,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 load:
 - name: ops
   start: 0s
@@ -191,7 +192,9 @@ check:
   budget:
     servers_down: 2
     disks_lost: 0
+    lost_instead: 0.2
     replicas: 3
+  keep_faults: false
   knobs:
     nuwa.log.snapshot_every:
     - 4

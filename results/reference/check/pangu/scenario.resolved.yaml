@@ -111,7 +111,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -137,6 +139,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 4MiB
   placement: pangu
   lease: 800ms
@@ -275,7 +281,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.25
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -109,6 +109,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 fuxi:
   masters: 2
   session: 800ms
@@ -122,6 +123,7 @@ fuxi:
   retry: 100ms
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 0B
@@ -448,6 +450,7 @@ check:
   - FX5
   - FX6
   - FX8
+  - FX8s
   - FX9
   - FX12
   - G4
@@ -459,7 +462,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

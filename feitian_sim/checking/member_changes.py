@@ -1,0 +1,56 @@
+"""Liveness of changes of Nuwa's members."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
+
+
+class ChangesOfMembersEnd(Invariant):
+    """NW14L: an ordered change of members ends, unless its newcomer is outside the core or has lost its disk."""
+
+    id = "NW14L"
+    needs = ("members",)
+    claim = "with a healthy core, every change of members comes to its end"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._recoverable = recoverable
+        self._healed_ns = config.liveness.after
+        self._bound_ns = config.converge
+        self._able = {"", *config.liveness.core}
+        self._open: tuple[int, Any] | None = None
+
+    @on("hardware.disk_failed")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        self._able.discard(fact.disk.rpartition("/")[0])
+
+    @on("nuwa.change_begun")
+    def _begun(self, now_ns: int, fact: Any) -> None:
+        self._open = (now_ns, fact)
+
+    @on("nuwa.server_replaced")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        self._open = None
+
+    def settled(self, now_ns: int) -> bool:
+        """No change is in progress."""
+        return self._open is None
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the change that is in progress."""
+        if self._open is None or self._recoverable.why_not():
+            return
+        begun_ns, change = self._open
+        waited_ns = now_ns - max(begun_ns, self._healed_ns)
+        if waited_ns >= self._bound_ns and change.joining in self._able:
+            what = f"{change.leaving or 'no server'} leaves and {change.joining or 'none'} joins"
+            self.broken(
+                now_ns, f"the change in which {what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core"
+            )

@@ -1,0 +1,41 @@
+"""The invariant of orders to stop workers, which may overtake the orders to start them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+
+
+class StoppedWorkersStayAway(Invariant):
+    """FX8s: a stop wins against a start, in whichever order they arrive. A machine forgets its stops when it crashes."""
+
+    id = "FX8s"
+    needs = ("fuxi",)
+    surely_with = ("fuxi-jobs",)
+    claim = "no worker is launched or becomes ready after its Tubo has taken the order to stop it"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._stopped: dict[str, dict[tuple[str, int], int]] = {}
+
+    @on("fuxi.worker_ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        if fact.to_stop:
+            self._stopped.setdefault(fact.machine, {}).setdefault((fact.app, fact.worker), now_ns)
+
+    @on("hardware.machine_crashed", "hardware.machine_switched_off")
+    def _crashed(self, now_ns: int, fact: Any) -> None:
+        self._stopped.pop(fact.machine, None)
+
+    @on("fuxi.process_started", "fuxi.worker_ready")
+    def _runs(self, now_ns: int, fact: Any) -> None:
+        if not fact.unit:
+            return
+        self.evaluated += 1
+        stopped_ns = self._stopped.get(fact.machine, {}).get((fact.app, fact.worker))
+        if stopped_ns is not None:
+            late_ms = (now_ns - stopped_ns) / 1e6
+            self.broken(
+                now_ns, f"worker {fact.worker} of {fact.app} starts on {fact.machine} {late_ms:.1f} ms after its stop"
+            )

@@ -1,0 +1,37 @@
+"""Families of random faults that make rare mechanisms run often. A strike may consist of several faults."""
+
+from __future__ import annotations
+
+from feitian_sim.faults.fault_sampler import FaultSampler, Line
+
+CHUNK_SERVERS = "pangu.chunkserver"
+TUBOS = "fuxi.tubo"
+#: Roles of the processes that a Tubo watches.
+_WATCHED = ("fuxi.worker", "fuxi.worker", "fuxi.jobmaster")
+
+
+def absence(draw: FaultSampler) -> list[Line]:
+    """A chunk server is away for much of the phase. It returns after the repair, with surplus replicas to be trimmed."""
+    machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
+    process = {"role": CHUNK_SERVERS, "machine": machine}
+    kill = _kill(when["at"], when["duration"], process)
+    return [draw.of((kill, {"kind": "process-pause", **when, "target": process}))]
+
+
+def unwatched(draw: FaultSampler) -> list[Line]:
+    """Processes die on a machine while nobody listens: its Tubo is down, with other Tubos, or the machine is cut off.
+
+    Orders to start and to stop workers are repeated until a Tubo is back, and then arrive in any order.
+    """
+    tubos, share = draw.targets.roles[TUBOS], draw.of((0.3, 0.6, 1.0))
+    machines = [one for one in tubos if draw.chance(share)] or [draw.of(tubos)]
+    machine, when = draw.of(machines), draw.when(5 * draw.targets.patience_ms, 3 * draw.targets.patience_ms, hasty=False)
+    at_us, lasts_us = (int(when[key].removesuffix("us")) for key in ("at", "duration"))
+    death = _kill(f"{at_us + lasts_us // 20}us", f"{lasts_us // 4}us", {"role": draw.of(_WATCHED), "machine": machine})
+    if draw.chance(0.4):
+        return [{"kind": "link-loss", **when, "target": {"machine": machine}}, death]
+    return [_kill(when["at"], when["duration"], {"role": TUBOS, "machine": machines, "mode": "all"}), death]
+
+
+def _kill(at: str, restart_after: str, target: Line) -> Line:
+    return {"kind": "process-kill", "at": at, "restart_after": restart_after, "target": target}

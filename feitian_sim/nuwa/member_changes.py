@@ -1,0 +1,113 @@
+"""Changes of Nuwa's members by an operator: the scenario's orders, and replacements for lost disks.
+
+Orders are carried out one after the other. A newcomer always gets a machine that never had a server: an address stands
+for one member, so a late message of the former server would count as the newcomer's.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING
+
+from feitian_sim.hardware import Daemon, Machine
+from feitian_sim.kuafu import Endpoint
+from feitian_sim.nuwa.config import NuwaConfig
+from feitian_sim.nuwa.facts import ChangeBegun
+from feitian_sim.nuwa.server import NuwaServer
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa.wiring import NuwaCell
+
+
+class MemberChanges:
+    """The operator's process with this endpoint. ``installed(daemon)`` is called for each new server."""
+
+    def __init__(
+        self,
+        cell: NuwaCell,
+        machines: Sequence[Machine],
+        endpoint: Endpoint,
+        config: NuwaConfig,
+        installed: Callable[[Daemon], object],
+    ) -> None:
+        self._cell = cell
+        self._machines = {machine.name: machine for machine in machines}
+        self._endpoint = endpoint
+        self._config = config
+        self._installed = installed
+        self._operator = cell.operator(endpoint)
+        # The machine that leaves and the one that joins; empty for none. The first change is in progress.
+        self._changes: deque[tuple[str, str]] = deque()
+        self._withdraw: Callable[[], None] | None = None
+        # Machines that cannot be spares.
+        self._taken = {*(server.machine.name for server in cell.servers), *(order.joining for order in config.orders)}
+        # Machines whose servers have left, or are being replaced for their disks.
+        self._given_up: set[str] = set()
+
+    def start(self) -> None:
+        """Put the orders on the clock."""
+        for order in self._config.orders:
+            self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
+        if self._config.replace_lost_every is not None:
+            self._look()
+
+    def _order(self, leaving: str, joining: str) -> None:
+        self._changes.append((leaving, joining))
+        self._go_on()
+
+    def _go_on(self) -> None:
+        if self._withdraw is not None or not self._changes:
+            return
+        leaving, joining = self._changes[0]
+        if joining:
+            daemon = self._cell.newcomer(self._machines[joining])
+            self._installed(daemon)
+            daemon.start()
+        self._endpoint.sim.trace(ChangeBegun, leaving, joining)
+        old, new = (self._server_on(name).address if name else "" for name in (leaving, joining))
+        self._withdraw = self._operator.replace(old, new, self._done)
+
+    def _done(self, refusal: str) -> None:
+        assert not refusal, f"the operator may not change members: {refusal}"
+        self._withdraw = None
+        leaving, _ = self._changes.popleft()
+        if leaving:
+            self._given_up.add(leaving)
+            daemon = self._cell.daemons[self._server_on(leaving).number]
+            daemon.release = None
+            daemon.kill()
+        self._go_on()
+
+    def _server_on(self, machine: str) -> NuwaServer:
+        return next(server for server in self._cell.servers if server.machine.name == machine)
+
+    def _look(self) -> None:
+        """Replace the servers that have lost their disks, as far as there are spare machines."""
+        assert self._config.replace_lost_every is not None
+        self._endpoint.owner.call_later(self._config.replace_lost_every, self._look)
+        for server in list(self._cell.servers):
+            lost = server.machine.name
+            if lost in self._given_up or not server.has_lost_its_disk or (spare := self._spare()) is None:
+                continue
+            self._given_up.add(lost)
+            self._taken.add(spare.name)
+            if self._withdraw is None or self._changes[0][1] != lost:
+                self._order(lost, spare.name)
+                continue
+            # The newcomer itself is lost, perhaps as a member already: the spare takes its place in this change.
+            self._withdraw()
+            self._withdraw = None
+            leaving, _ = self._changes.popleft()
+            if leaving:
+                self._changes.appendleft((leaving, ""))
+            self._changes.appendleft((lost, spare.name))
+            self._go_on()
+
+    def _spare(self) -> Machine | None:
+        """A working machine that never had a server, in a rack without one if possible."""
+        racks = {server.machine.rack_name for server in self._cell.servers if server.machine.name not in self._given_up}
+        free = [one for name, one in self._machines.items() if name not in self._taken and one.up and one.disks]
+        return min(
+            (one for one in free if not one.disks[-1].failed), key=lambda one: one.rack_name in racks, default=None
+        )

@@ -1,0 +1,437 @@
+name: check-stops
+question: Does a worker stay away when it is stopped before it has started, and is every end of a process 
+  heard at last?
+description: 'For `feitian check`: the cell of `check/fuxi.yaml` with fewer cores. Twice, a job takes the whole
+  idle cell, and an urgent job takes it away a moment later, while most of the Tubos are down. So workers are stopped
+  while they start, or before their Tubo has heard of them.'
+seed: 1
+runs: 1
+duration: 7s
+warmup: 0s
+warmup_rule: given
+sample_every: 7s
+cluster:
+  racks: 4
+  machines_per_rack: 2
+  machine:
+    cores: 2
+    memory: 16GB
+    disks: 1
+    disk: ssd-1tb
+    nic: 10Gbit/s
+    power:
+      watts: ibm-x3550-m3
+      off_watts: 0.0
+  network:
+    latency:
+      nic: 5us
+      rack: 10us
+      local: 2us
+      jitter: 2us
+    rate_delay: 0s
+    stall_timeout: 500ms
+    switch_watts:
+    - 184.0
+    - 195.0
+    kind: tree
+    oversubscription: 4.0
+  sharing:
+    classes: true
+    online: 8.0
+    normal: 4.0
+    background: 1.0
+    disk_piece: 1280KiB
+    card_piece: 64KiB
+  power:
+    racks_per_domain: 1
+  costs:
+    machine_usd: 6000.0
+    raw_tb_usd: 18.0
+    life_years: 5.0
+    kwh_usd: 0.08
+    power_usage_effectiveness: 1.5
+    moved_tb_usd: 0.0
+  clients:
+    machines: 2
+kuafu:
+  proxies: true
+  cpu_per_message: 20us
+  send_cpu: 5us
+  socket: 5us
+  window: 4MiB
+  inbox: 16MiB
+  quantum: 4KiB
+  bulk_above: 256KiB
+  largest: 64MiB
+  idle: 5m
+  guard_inline: 5us
+  retransmit: 20ms
+  retry:
+    attempts: 4
+    first: 100ms
+    growth: 2.0
+    longest: 1s
+  keepalive: 500ms
+zhongkui:
+  servers: 3
+  session: 6s
+  lifetime: 7d
+  renew_before: 1d
+  overlap: 14d
+  skew: 5s
+  verify_cpu: 120us
+  sign_cpu: 38us
+  check_cpu: 1us
+nuwa:
+  servers: 3
+  session: 800ms
+  elide: true
+  value_limit: 1MiB
+  request_deadline: 200ms
+  retry: 30ms
+  longest_retry: 150ms
+  read_cpu: 10us
+  write_cpu: 10us
+  log:
+    heartbeat: 60ms
+    election_timeout: 120ms
+    election_spread: 60ms
+    self_elect: true
+    lease: 120ms
+    clock_error: 5ms
+    retry: 300ms
+    batch_commands: 256
+    batch_bytes: 1MiB
+    window: 4
+    announce_after: 0s
+    catch_up_bytes: 4MiB
+    snapshot_every: 10000
+    elide: true
+    propose_cpu: 10us
+    send_cpu: 1us
+    accept_cpu: 5us
+    replay_cpu: 10us
+  orders: []
+fuxi:
+  masters: 2
+  session: 800ms
+  rebuild: 600ms
+  decision: 880us
+  offer: 880us
+  message: 20us
+  decisions_at_once: 4
+  grace: 200ms
+  call: 300ms
+  retry: 100ms
+  watch: 5m
+  watch_margin: 1s
+  drain: 10m
+  resources:
+    reserved_cores: 0.0
+    reserved_memory: 0B
+    storage: 1TB
+    virtual:
+      licence: 2
+  application_master:
+    cores: 0.5
+    memory: 1GB
+    priority: 1000000
+    attempts: 30
+    start: 60ms
+  packages: {}
+  spread:
+    peers: true
+    piece: 16MiB
+    at_once: 8
+    downloads: 2
+    uploads: 2
+    seeds: 3
+    forget: 10m
+  unpack:
+    ratio: 3.15
+    rate: 1600Mbit/s
+  tubo:
+    process_start: 40ms
+    thread_start: 1ms
+    kill: 30ms
+    watch_every: 200ms
+    memory_slack: 1.0
+    patience: 1500ms
+    launch_timeout: 200ms
+  schedule:
+    groups:
+    - name: blue
+      minimum: 0.6
+      maximum: 0.9
+      users: []
+    - name: green
+      minimum: 0.4
+      maximum: 0.7
+      users: []
+    fairness: fifo
+    machine_choice: spread
+    machine_wait: 0s
+    rack_wait: 0s
+    preemption: latest
+    preempts: true
+    reclaims: true
+    reclaim_every: 5s
+    adjust_every: 100ms
+  jobs:
+    snapshot_every: 50ms
+    attempts: 40
+    decision_cost: 25us
+    batch: 30s
+    worker_idle: 0s
+    stream_after: 0.05
+    stream_patience: 800ms
+    adopt_within: 600ms
+    backup:
+      enabled: true
+      finished: 0.9
+      factor: 2.0
+      check_every: 200ms
+    blacklist:
+      task_after: 2
+      job_after: 1
+      most: 0.25
+      enabled: true
+    shuffle:
+      fetches: 5
+      tries: 2
+      bundle_above: 20000
+      window: 50ms
+      retry: 100ms
+  services:
+    lease: 15s
+    renew_every: 3s
+    drift: 0.01
+    margin: 100ms
+    session: 6s
+    gather: 10s
+    adopt_within: 10s
+    attempts: 4
+    look_every: 5s
+    settle: 15s
+    client:
+      call: 2s
+      backoff: 40ms
+      backoff_max: 1s
+  heartbeat:
+    every: 150ms
+    timeout: 700ms
+    scan: 100ms
+    elide: true
+  disable:
+    marks: 2
+    window: 30m
+    health: 40
+    share: 0.25
+    back_after: 1s
+load:
+- name: wide
+  start: 0s
+  arrival:
+    kind: constant
+    rate: 1.0/s
+  ramp: 0s
+  limit: 2
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: wide
+      user: user
+      group: blue
+      priority: 0
+      tasks:
+        plan:
+          instances: 1
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 60ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+        work:
+          instances: 12
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after:
+            plan:
+              mode: barrier
+              pattern: none
+          input: null
+          time: 150ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
+- name: urgent
+  start: 0s
+  arrival:
+    kind: constant
+    rate: 1.0/s
+  ramp: 0s
+  limit: 2
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: urgent
+      user: user
+      group: blue
+      priority: 5
+      tasks:
+        plan:
+          instances: 1
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 130ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+        work:
+          instances: 12
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after:
+            plan:
+              mode: barrier
+              pattern: none
+          input: null
+          time: 150ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
+faults:
+- at: 1230ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: fuxi.tubo
+    mode: percent
+    value: 75.0
+  restart_after:
+    kind: uniform
+    low: 200ms
+    high: 300ms
+- at: 2130ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: fuxi.tubo
+    mode: percent
+    value: 75.0
+  restart_after:
+    kind: uniform
+    low: 200ms
+    high: 300ms
+operations: []
+check:
+  profile: swarm
+  faults_until: 2500ms
+  converge: 4s
+  budget:
+    servers_down: 1
+    disks_lost: 0
+    lost_instead: 0.0
+    replicas: 3
+  keep_faults: true
+  knobs: {}
+  sometimes: {}
+expect: []
+sweep: {}
+twin: false
+calibrated: []
