@@ -252,6 +252,9 @@ class Kuafu:
         """Close a connection and end the calls on it: both ends know at once."""
         self.close(connection, why)
         for end in connection.ends:
+            if why == "refused":
+                # An older call went over an earlier connection whose reset is still on its way. It may have run.
+                self._fail_calls(end.near, end.far, "reset", connection.since_ns - 1)
             self._fail_calls(end.near, end.far, why)
 
     def give_up(self, end: ConnectionEnd) -> None:

@@ -1,0 +1,57 @@
+name: refusal-overtakes-reset
+question: Does a call that has run stay with its server when a later connection is refused before the reset arrives?
+seed: 219
+duration: 3300ms
+sample_every: 3300ms
+cluster:
+  racks: 3
+  machines_per_rack: 2
+  machine: {cores: 4, memory: 16GiB, disks: 1, disk: ssd-1tb, nic: 10Gbit/s}
+  clients: {machines: 3}
+kuafu: {keepalive: 400ms, retransmit: 20ms}
+nuwa:
+  servers: 3
+  session: 800ms
+  request_deadline: 250ms
+  retry: 20ms
+  longest_retry: 200ms
+  log: {heartbeat: 60ms, election_timeout: 130ms, election_spread: 80ms, lease: 130ms, retry: 60ms}
+load:
+- kind: rpc
+  name: echo
+  servers:
+    machines: [r0/m0, r1/m0, r2/m0]
+  callers:
+    machines: [r0/m1, r1/m1, r2/m1]
+    per_machine: 1
+  discovery: {service: echo, balance: round-robin}
+  arrival: {kind: poisson, rate: 150/s}
+  service: {kind: exponential, mean: 2ms}
+  deadline: 500ms
+  repeatable: false
+  stop: 1500ms
+- {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}
+check:
+  profile: none
+  invariants: [KF1, KF2, KF6, G4, G6, NW1, NW15]
+  faults_until: 1s
+  converge: 1500ms
+  budget: {servers_down: 1, disks_lost: 0}
+  ties: true
+  liveness:
+    after: 1000000us
+    core: [r0/m0, r0/m1, r1/m0, r2/m0, r2/m1, clients/m0, clients/m1, clients/m2]
+    elide: true
+faults:
+- kind: network-delay
+  at: 408714us
+  duration: 238581us
+  delay: 95687us
+  named: true
+  target: {machine: r1/m0}
+- kind: operator-rolling-restart
+  at: 346460us
+  duration: 653540us
+  down: 116631us
+  pause: 29985us
+  target: {role: kuafu.proxy, mode: all}
