@@ -328,6 +328,8 @@ class Messenger:
             # The event of the old message cannot be taken back: it does nothing, and takes no time of the card.
             old.deliver, old.on_loss, old.card_ns, old.take_ns = _nothing, None, 0, 0
             self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns - gain_ns)
+        if link in self._shared:
+            self._shared[link].speed_up(now_ns, ratio)
         outlet = self._outlet_at.get(link)
         if outlet is not None and outlet.free_ns > now_ns:
             outlet.free_ns -= int((outlet.free_ns - now_ns) * (1.0 - ratio))

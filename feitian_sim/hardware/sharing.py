@@ -175,6 +175,13 @@ class SharedLink:
             self._take()
         return wait_ns
 
+    def speed_up(self, now_ns: int, ratio: float) -> None:
+        """The link has become faster: what is owed or not yet served takes ``ratio`` of its time."""
+        self._owed_ns *= ratio
+        self._taken_ns, self._last_ns = int(self._taken_ns * ratio), int(self._last_ns * ratio)
+        self._until_ns -= int(max(0, self._until_ns - now_ns) * (1.0 - ratio))
+        self._since_ns = min(self._since_ns, self._until_ns)
+
     def is_apart(self, other: SharedLink) -> bool:
         """Whether no bulk transfer crosses both links."""
         return self.flows.keys().isdisjoint(other.flows)
