@@ -19,3 +19,6 @@ NOT_FOUND = 404
 #: No router has answered in time, or none could be reached.
 TIMED_OUT = "timed-out"
 NO_ROUTER = "no-router"
+
+#: The errors in answers of servers, as texts.
+SERVER_ERRORS = tuple(map(str, (NOT_FOUND, PAGE_FAILED, BAD_GATEWAY, UNAVAILABLE, GATEWAY_TIMEOUT)))

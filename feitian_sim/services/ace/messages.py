@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from feitian_sim.kernel import record
+from feitian_sim.services.ace.errors import OK
 
 #: Of a request with its headers, and of what an answer has beside its page. Source: HTTP Archive, some hundred bytes
 #: each.
@@ -145,7 +146,7 @@ class Report:
 
 @record
 class ReleaseVersion:
-    """Developer to control server: this version from now on."""
+    """Developer to control server: this version from now on. Answered by :class:`Done`, or by an :class:`Answer` 404."""
 
     application: str
     version: str
@@ -162,3 +163,8 @@ class Done:
 @record
 class DrainRouter:
     """Operator to router: leave the list of routers, and answer when all requests have ended."""
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of ACE; none for any other answer."""
+    return (str(answer.status),) if isinstance(answer, Answer | Page) and answer.status != OK else ()

@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack
 from feitian_sim.services.ace import metrics
 from feitian_sim.services.ace.config import AceConfig
+from feitian_sim.services.ace.errors import SERVER_ERRORS
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 ACE = Subsystem(
@@ -24,6 +25,8 @@ ACE = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.services.ace.messages:refusals_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
     build="feitian_sim.services.ace.wiring:build",
 )

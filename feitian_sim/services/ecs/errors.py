@@ -27,6 +27,12 @@ FORBIDDEN = "Forbidden.RAM"
 #: No master has answered in time. Whether the request was carried out is not known.
 TIMEOUT = "RequestTimeout"
 
+#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+SERVER_ERRORS = (
+    NO_STOCK, NO_FLAVOUR, NO_IMAGE, NO_INSTANCE, NO_DISK, NO_SNAPSHOT, NO_HOST, QUOTA, DISK_SIZE, INSTANCE_STATUS,
+    DISK_STATUS, SAME_HOST, PARAMETER,
+)  # fmt: skip
+
 
 class EcsError(ServiceError):
     """Error of a request to ECS."""

@@ -345,3 +345,8 @@ class TakeInstance:
 @record
 class Taken:
     """Target host to source host: the instance is there, or was."""
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of ECS; none for any other answer."""
+    return (answer.code,) if isinstance(answer, Refused) else ()

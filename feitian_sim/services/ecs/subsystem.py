@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Choice, Number, Subsystem, every_server, one_per_rack
 from feitian_sim.services.ecs import metrics
 from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.services.ecs.errors import SERVER_ERRORS
 from feitian_sim.services.ecs.placement import POLICIES, HostPolicy
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
@@ -31,5 +32,7 @@ ECS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.services.ecs.messages:refusals_in",
     build="feitian_sim.services.ecs.wiring:EcsCell",
 )

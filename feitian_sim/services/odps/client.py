@@ -81,7 +81,7 @@ class OdpsClient:
         number = unfinished.begin(start_ns, StatementEnded.kind, name or token, self.load or self.name)
         ended = partial(StatementEnded, self.project, self.load or self.name, name or token, token, start_ns)
         try:
-            answer = yield from self._run(m.RunStatement(token, self.user, self.project, text, wants_rows))
+            answer = yield from self.carry_out(m.RunStatement(token, self.user, self.project, text, wants_rows))
         except OdpsError as error:
             self._sim.emit(ended(error.code))
             raise
@@ -93,14 +93,15 @@ class OdpsClient:
         self._sim.emit(ended(""))
         return answer
 
-    def _run(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
-        said: m.StatementIs = yield from self._ask(request, self._deadline_ns)
+    def carry_out(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
+        """Send a statement, wait for its end and read its answer; publishes no fact. Raises :class:`OdpsError`."""
+        said: m.StatementIs = yield from self.ask(request, self._deadline_ns)
         query = said.query
         if query is None:
             columns = [pa.array([row[at] for row in said.rows], pa.string()) for at in range(len(said.names))]
             return Answer("", pa.table(columns, names=list(said.names)) if said.names else None)
         while query.state in ("waiting", "running"):
-            said = yield from self._ask(m.AskQuery(self.user, self.project, query.id), self._deadline_ns, _WATCH_NS)
+            said = yield from self.ask(m.AskQuery(self.user, self.project, query.id), self._deadline_ns, _WATCH_NS)
             assert said.query is not None, "a query stays in the records"
             query = said.query
         if query.state == "failed":
@@ -126,13 +127,13 @@ class OdpsClient:
 
     def upload(self, table: Table, partitions: tuple[Partition, ...]) -> Steps:
         """Make a table of files that are in Pangu already."""
-        answer = yield from self._ask(m.UploadTable(self.project, table, partitions), self._deadline_ns)
+        answer = yield from self.ask(m.UploadTable(self.project, table, partitions), self._deadline_ns)
         if answer.why:
             raise OdpsError(FORBIDDEN, answer.why)
 
     # Requests
 
-    def _ask(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
+    def ask(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
         """Ask the master until it answers. ``call_ns``: how long one call may wait. Raises :class:`OdpsError`."""
         ended, until_ns = CallEvent(self._sim), self._sim.now + max(deadline_ns, call_ns)
         self._try(message, until_ns, ended)

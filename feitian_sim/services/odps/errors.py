@@ -27,6 +27,9 @@ FAILED = "ODPS-0010000"
 #: No master has answered in time. Whether the statement was carried out is not known.
 TIMEOUT = "RequestTimeout"
 
+#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+SERVER_ERRORS = (PARSE, SEMANTICS, NO_TABLE, DDL, RUNTIME, NO_PROJECT, QUOTA, NO_ROWS, FAILED)
+
 
 class OdpsError(ServiceError):
     """Error of a statement."""

@@ -101,3 +101,10 @@ class UploadTable:
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
         return 256 + 96 * sum(len(one.files) for one in self.partitions)
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of ODPS; none for any other answer."""
+    if isinstance(answer, StatementIs) and answer.query is not None and answer.query.code:
+        return (answer.query.code,)
+    return (answer.code,) if isinstance(answer, Refused) else ()

@@ -204,8 +204,8 @@ class Queries:
         """Answer when the query has ended."""
         asked: m.AskQuery = call.message
         query = self._log.all(Query).get(asked.query)
-        if query is None:
-            call.reply(m.Refused(errors.FAILED, f"there is no query {asked.query}"))
+        if query is None or query.project != asked.project:
+            call.reply(m.Refused(errors.FAILED, f"there is no query {asked.query} in project {asked.project}"))
         elif query.state in ("waiting", "running"):
             self._asked.setdefault(query.id, []).append(call)
         else:

@@ -34,6 +34,8 @@ class Statements:
     def run(self, call: IncomingCall) -> None:
         """Carry out a statement, or refuse it."""
         asked: m.RunStatement = call.message
+        if self._refuses_project(call):
+            return
         known = self._warehouse.log.all(Query).get(asked.token)
         if known is not None:
             # It was sent again. The record may not be durable yet.
@@ -44,10 +46,14 @@ class Statements:
         except OdpsError as error:
             call.reply(m.Refused(error.code, error.text))
 
+    def _refuses_project(self, call: IncomingCall) -> bool:
+        """Refuse a request for a project that is not there; whether it is one."""
+        name, projects = call.message.project, self._parts.config.projects
+        if name not in projects:
+            call.reply(m.Refused(errors.NO_PROJECT, f"there is no project {name}; there are {', '.join(projects)}"))
+        return name not in projects
+
     def _run(self, asked: m.RunStatement, call: IncomingCall) -> None:
-        projects = self._parts.config.projects
-        if asked.project not in projects:
-            raise OdpsError(errors.NO_PROJECT, f"there is no project {asked.project}; there are {', '.join(projects)}")
         compiled = self._parts.compiler.compile(asked.project, asked.text, self._warehouse)
         statement = compiled.statement
         if isinstance(statement, s.CreateTable) and self._is_there(asked, statement, call):
@@ -158,6 +164,8 @@ class Statements:
     def upload(self, call: IncomingCall) -> None:
         """Take over a table whose files a client has written."""
         asked: m.UploadTable = call.message
+        if self._refuses_project(call):
+            return
         if self._warehouse.find(asked.project, asked.table.name) is not None:
             self._warehouse.log.write((), lambda: call.reply(m.Committed()))
             return

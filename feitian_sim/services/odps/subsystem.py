@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack
 from feitian_sim.services.odps import metrics
 from feitian_sim.services.odps.config import OdpsConfig
+from feitian_sim.services.odps.errors import SERVER_ERRORS
 from feitian_sim.services.odps.ports import MASTER_ROLE
 
 ODPS = Subsystem(
@@ -23,5 +24,7 @@ ODPS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.services.odps.messages:refusals_in",
     build="feitian_sim.services.odps.wiring:OdpsCell",
 )

@@ -110,7 +110,8 @@ class ObjectClient:
         left_ns = until_ns - self._sim.now
         self._caller.call(f"nuwa://cell/{SERVICE}", message, left_ns, answered, failed, repeatable=repeatable)
 
-    def _ask(self, message: object) -> Steps:
+    def ask(self, message: object) -> Steps:
+        """Send a request; returns its answer. Raises :class:`OssError`."""
         ended = CallEvent(self._sim)
         self.request(message, ended.arrived)
         answer = yield ended
@@ -139,19 +140,19 @@ class ObjectClient:
 
     def create_bucket(self, bucket: str, versioning: Versioning = "") -> Steps:
         """Create a bucket. ``versioning="Enabled"``: it keeps the versions of its objects."""
-        yield from self._operation("create-bucket", bucket, self._ask(m.CreateBucket(bucket, versioning)))
+        yield from self._operation("create-bucket", bucket, self.ask(m.CreateBucket(bucket, versioning)))
 
     def delete_bucket(self, bucket: str) -> Steps:
         """Delete an empty bucket."""
-        yield from self._operation("delete-bucket", bucket, self._ask(m.DeleteBucket(bucket)))
+        yield from self._operation("delete-bucket", bucket, self.ask(m.DeleteBucket(bucket)))
 
     def set_versioning(self, bucket: str, versioning: Versioning) -> Steps:
         """Keep the versions of a bucket's objects from now on (``Enabled``), or keep no more (``Suspended``)."""
-        yield from self._operation("set-versioning", bucket, self._ask(m.SetVersioning(bucket, versioning)))
+        yield from self._operation("set-versioning", bucket, self.ask(m.SetVersioning(bucket, versioning)))
 
     def list_buckets(self) -> Generator[Any, Any, tuple[m.BucketInfo, ...]]:
         """The buckets by name."""
-        listed: m.BucketsListed = yield from self._operation("list-buckets", "", self._ask(m.ListBuckets()))
+        listed: m.BucketsListed = yield from self._operation("list-buckets", "", self.ask(m.ListBuckets()))
         return listed.buckets
 
     # Objects
@@ -167,7 +168,7 @@ class ObjectClient:
         """Write an object; in parts if it is large."""
         size_bytes = size_of(content)
         steps = (
-            self._ask(m.PutObject(bucket, key, content, conditions))
+            self.ask(m.PutObject(bucket, key, content, conditions))
             if size_bytes <= self._config.part
             else self._put_parts(bucket, key, content, conditions)
         )
@@ -177,7 +178,7 @@ class ObjectClient:
     def _put_parts(
         self, bucket: str, key: str, content: Content, conditions: m.Conditions | None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        initiated: m.UploadInitiated = yield from self._ask(m.InitiateUpload(bucket, key))
+        initiated: m.UploadInitiated = yield from self.ask(m.InitiateUpload(bucket, key))
         upload, part_bytes = initiated.upload, self._config.part
         begins = range(0, size_of(content), part_bytes)
         try:
@@ -188,7 +189,7 @@ class ObjectClient:
                 ]
             )
             named = [(part.number, part.etag) for part in parts]
-            info: m.ObjectInfo = yield from self._ask(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
+            info: m.ObjectInfo = yield from self.ask(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
             return info
         except OssError:
             # What is left of it, the service aborts in the end.
@@ -238,11 +239,11 @@ class ObjectClient:
     def _get(self, asked: m.GetObject) -> Generator[Any, Any, m.ObjectGot]:
         part_bytes, begin = self._config.part, asked.begin_bytes
         if begin < 0:
-            tail: m.ObjectGot = yield from self._ask(asked)
+            tail: m.ObjectGot = yield from self.ask(asked)
             return tail
         while True:
             end = begin + part_bytes if asked.end_bytes is None else min(asked.end_bytes, begin + part_bytes)
-            first: m.ObjectGot = yield from self._ask(replace(asked, end_bytes=end))
+            first: m.ObjectGot = yield from self.ask(replace(asked, end_bytes=end))
             info = first.info
             last = info.size_bytes if asked.end_bytes is None else min(asked.end_bytes, info.size_bytes)
             same = m.Conditions(if_match=info.etag)
@@ -266,7 +267,7 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """What an object is, without its content."""
         asked = m.HeadObject(bucket, key, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("head", bucket, self._ask(asked))
+        info: m.ObjectInfo = yield from self._operation("head", bucket, self.ask(asked))
         return info
 
     def copy(
@@ -274,17 +275,17 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Write an object with the content of another, ``source``, given by its bucket and name."""
         asked = m.CopyObject(bucket, key, *source, version, conditions)
-        info: m.ObjectInfo = yield from self._operation("copy", bucket, self._ask(asked))
+        info: m.ObjectInfo = yield from self._operation("copy", bucket, self.ask(asked))
         return info
 
     def delete(self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None) -> Steps:
         """Delete an object, or one of its versions. One that is not there is no error."""
-        yield from self._operation("delete", bucket, self._ask(m.DeleteObject(bucket, key, version, conditions)))
+        yield from self._operation("delete", bucket, self.ask(m.DeleteObject(bucket, key, version, conditions)))
 
     def delete_many(self, bucket: str, keys: Iterable[str]) -> Generator[Any, Any, tuple[str, ...]]:
         """Delete up to 1,000 objects; for each an error code, empty if it is deleted."""
         asked = m.DeleteObjects(bucket, tuple(keys))
-        deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self._ask(asked))
+        deleted: m.ObjectsDeleted = yield from self._operation("delete-many", bucket, self.ask(asked))
         return deleted.errors
 
     def list(
@@ -296,7 +297,7 @@ class ObjectClient:
         before.
         """
         asked = m.ListObjects(bucket, prefix, delimiter, after, most)
-        listed: m.ObjectsListed = yield from self._operation("list", bucket, self._ask(asked))
+        listed: m.ObjectsListed = yield from self._operation("list", bucket, self.ask(asked))
         return listed
 
     def list_versions(
@@ -304,7 +305,7 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectsListed]:
         """As :meth:`list`, with all versions of each object, the newest first."""
         asked = m.ListVersions(bucket, prefix, after, most)
-        listed: m.ObjectsListed = yield from self._operation("list-versions", bucket, self._ask(asked))
+        listed: m.ObjectsListed = yield from self._operation("list-versions", bucket, self.ask(asked))
         return listed
 
     # Multipart uploads
@@ -312,14 +313,14 @@ class ObjectClient:
     def initiate_upload(self, bucket: str, key: str) -> Generator[Any, Any, str]:
         """Begin to upload an object in parts; returns the id of the upload."""
         asked = m.InitiateUpload(bucket, key)
-        initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self._ask(asked))
+        initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self.ask(asked))
         return initiated.upload
 
     def upload_part(
         self, bucket: str, key: str, upload: str, number: int, content: Content
     ) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, in place of one with the same number."""
-        steps = self._ask(m.UploadPart(bucket, key, upload, number, content))
+        steps = self.ask(m.UploadPart(bucket, key, upload, number, content))
         part: m.PartInfo = yield from self._operation("upload-part", bucket, steps, size_of(content))
         return part
 
@@ -333,25 +334,25 @@ class ObjectClient:
     ) -> Generator[Any, Any, m.ObjectInfo]:
         """Make the object of these parts."""
         named = tuple([(part.number, part.etag) for part in parts])
-        steps = self._ask(m.CompleteUpload(bucket, key, upload, named, conditions))
+        steps = self.ask(m.CompleteUpload(bucket, key, upload, named, conditions))
         info: m.ObjectInfo = yield from self._operation("complete-upload", bucket, steps)
         return info
 
     def abort_upload(self, bucket: str, key: str, upload: str) -> Steps:
         """Drop an upload and its parts."""
-        yield from self._operation("abort-upload", bucket, self._ask(m.AbortUpload(bucket, key, upload)))
+        yield from self._operation("abort-upload", bucket, self.ask(m.AbortUpload(bucket, key, upload)))
 
     def list_parts(self, bucket: str, key: str, upload: str) -> Generator[Any, Any, tuple[m.PartInfo, ...]]:
         """The parts of an upload by number."""
         listed: m.PartsListed = yield from self._operation(
-            "list-parts", bucket, self._ask(m.ListParts(bucket, key, upload))
+            "list-parts", bucket, self.ask(m.ListParts(bucket, key, upload))
         )
         return listed.parts
 
     def list_uploads(self, bucket: str, prefix: str = "") -> Generator[Any, Any, tuple[m.UploadInfo, ...]]:
         """The uploads under way."""
         listed: m.UploadsListed = yield from self._operation(
-            "list-uploads", bucket, self._ask(m.ListUploads(bucket, prefix))
+            "list-uploads", bucket, self.ask(m.ListUploads(bucket, prefix))
         )
         return listed.uploads
 

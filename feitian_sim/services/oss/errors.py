@@ -39,6 +39,13 @@ SERVICE_UNAVAILABLE = "ServiceUnavailable"
 #: After these errors a write may have taken effect, or may do so later.
 UNCERTAIN = (INTERNAL_ERROR, REQUEST_TIMEOUT)
 
+#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+SERVER_ERRORS = (
+    BUCKET_ALREADY_EXISTS, BUCKET_NOT_EMPTY, ENTITY_TOO_SMALL, INVALID_ARGUMENT, INVALID_BUCKET_NAME,
+    INVALID_OBJECT_NAME, INVALID_PART, INVALID_PART_ORDER, INVALID_RANGE, METHOD_NOT_ALLOWED, NO_SUCH_BUCKET, NO_SUCH_KEY,
+    NO_SUCH_UPLOAD, NO_SUCH_VERSION, NOT_MODIFIED, PRECONDITION_FAILED, INTERNAL_ERROR, OPERATION_ABORTED,
+)  # fmt: skip
+
 
 class OssError(ServiceError):
     """A request to OSS has failed."""

@@ -23,7 +23,7 @@ from typing import Any, cast
 
 from feitian_sim.kernel import MINUTE, Simulation, record
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
-from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, path_of, row_key
+from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, check_object_name, path_of, row_key
 from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, row_of
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
@@ -236,5 +236,6 @@ class Index:
 
 
 def key_in(bucket: Bucket, name: str) -> RowKey:
-    """The key of an object's row."""
+    """The key of an object's row. Raises :class:`OssError` for a name that no object can have."""
+    check_object_name(name)
     return row_key(path_of(bucket.id, name))

@@ -376,3 +376,10 @@ class Refused:
 
     code: str
     text: str
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of OSS; none for any other answer."""
+    if isinstance(answer, ObjectsDeleted):
+        return tuple(filter(None, answer.errors))
+    return (answer.code,) if isinstance(answer, Refused) else ()

@@ -208,8 +208,7 @@ class Objects:
         columns: tuple[str, ...],
         shown: Callable[[Row], Iterable[Version]],
     ) -> Generator[Any, Any, m.ObjectsListed]:
-        if not 1 <= asked.most <= MOST_LISTED:
-            raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MOST_LISTED} entries, not {asked.most}")
+        check_page_size(asked.most)
         bucket = yield from self._index.bucket(asked.bucket)
         page = Page(partial(path_of, bucket.id), asked.prefix, delimiter, asked.after, asked.most)
         while not page.is_full:
@@ -219,6 +218,12 @@ class Objects:
             )
             page.add(((key, shown(row)) for key, row in rows), is_last=len(rows) < wanted)
         return page.listed()
+
+
+def check_page_size(most: int) -> None:
+    """Raises :class:`OssError` for a number of entries that no page of a list can have."""
+    if not 1 <= most <= MOST_LISTED:
+        raise OssError(INVALID_ARGUMENT, f"a page has 1 to {MOST_LISTED} entries, not {most}")
 
 
 def _chosen(found: ObjectRow, asked: m.GetObject | m.HeadObject) -> Version:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Subsystem, one_per_rack
 from feitian_sim.services.oss import metrics
 from feitian_sim.services.oss.config import OssConfig
+from feitian_sim.services.oss.errors import SERVER_ERRORS
 
 OSS = Subsystem(
     name="oss",
@@ -13,5 +14,7 @@ OSS = Subsystem(
     needs=("pangu", "ots"),
     roles={"oss.server": one_per_rack("servers", place=4)},
     metrics=metrics.METRICS,
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.services.oss.messages:refusals_in",
     build="feitian_sim.services.oss.wiring:OssCell",
 )

@@ -33,7 +33,7 @@ from feitian_sim.services.oss.listing import info_of, scan_key
 from feitian_sim.services.oss.names import RowKey, behind, check_object_name, name_in, path_of
 from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, encoded, version_in
-from feitian_sim.services.oss.objects import Objects
+from feitian_sim.services.oss.objects import Objects, check_page_size
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
@@ -265,6 +265,7 @@ class Uploads:
 
     def list(self, asked: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
         """List the uploads under way."""
+        check_page_size(asked.most)
         bucket = yield from self._index.bucket(asked.bucket)
         path = path_of(bucket.id, asked.prefix)
         rows: Any = yield from self._index.tables.scan(

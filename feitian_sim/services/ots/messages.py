@@ -11,6 +11,7 @@ from __future__ import annotations
 
 from typing import Literal
 
+from feitian_sim.fuxi.service.messages import Answered
 from feitian_sim.kernel import record
 from feitian_sim.services.ots.permissions import table_resource
 from feitian_sim.services.ots.rows import Cell, Row
@@ -124,3 +125,11 @@ class RowsScanned:
 #: Codes in :class:`RowsWritten`, as clients of the real service know them.
 CONDITION_FAILED = "OTSConditionCheckFail"
 ELSEWHERE = "OTSPartitionUnavailable"
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of OTS; none for any other answer."""
+    body = answer.body if isinstance(answer, Answered) else None
+    if isinstance(body, RowsRead):
+        return (ELSEWHERE,) * len(body.elsewhere)
+    return tuple(filter(None, body.errors)) if isinstance(body, RowsWritten) else ()

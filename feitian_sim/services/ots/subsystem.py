@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Choice, Subsystem
 from feitian_sim.services.ots import metrics
 from feitian_sim.services.ots.config import OtsConfig
+from feitian_sim.services.ots.messages import CONDITION_FAILED, ELSEWHERE
 from feitian_sim.services.ots.partition.compaction_policies import POLICIES, CompactionPolicy
 
 OTS = Subsystem(
@@ -14,5 +15,7 @@ OTS = Subsystem(
     needs=("pangu", "fuxi"),
     choices=(Choice("ots.storage.compaction", "compaction policy", POLICIES, CompactionPolicy, ("choose", "level_of")),),
     metrics=metrics.METRICS,
+    refusals=(CONDITION_FAILED, ELSEWHERE),
+    refusals_in="feitian_sim.services.ots.messages:refusals_in",
     build="feitian_sim.services.ots.wiring:OtsCell",
 )

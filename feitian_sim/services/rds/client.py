@@ -27,7 +27,7 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.config import RdsClientConfig
 from feitian_sim.services.rds.engine.pages import Key, Row
-from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, RdsError
+from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, UNKNOWN_FATE, RdsError
 from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 
@@ -226,7 +226,7 @@ class DatabaseClient:
                 if isinstance(reply, m.Fate):
                     return reply.has_committed
             if self._sim.now + _LONGEST_PAUSE_NS > until_ns:
-                raise RdsError("unknown", "it was not told whether the transaction has committed")
+                raise RdsError(UNKNOWN_FATE, "it was not told whether the transaction has committed")
             yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:

@@ -30,9 +30,17 @@ SERVER_LOST = "2013"
 IDLE_TIMEOUT = "4031"
 #: Specified restore time is not valid.
 INVALID_RESTORE_TIME = "InvalidRestoreTime.Format"
+#: The client was not told in time whether its transaction has committed.
+UNKNOWN_FATE = "unknown"
 
 #: After these the whole transaction can be tried again: nothing of it has happened.
 RETRIABLE = (DEADLOCK, LOCK_WAIT_TIMEOUT, READ_ONLY, SERVER_LOST, IDLE_TIMEOUT)
+
+#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+SERVER_ERRORS = (
+    ACCESS_DENIED, UNKNOWN_COLUMN, DUPLICATE_KEY, NO_SUCH_TABLE, TRANSACTION_TOO_LARGE, LOCK_WAIT_TIMEOUT, DEADLOCK,
+    READ_ONLY, SERVER_LOST, IDLE_TIMEOUT,
+)  # fmt: skip
 
 
 class RdsError(ServiceError):

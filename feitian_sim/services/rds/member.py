@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Generator
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, Protocol
 
 from feitian_sim.kernel import SimulatedError
@@ -21,7 +22,7 @@ from feitian_sim.services.rds.engine.disk import Disk, DiskClosed
 from feitian_sim.services.rds.engine.storage import Storage
 from feitian_sim.services.rds.engine.tables import Table
 from feitian_sim.services.rds.engine.transactions import COMMITS
-from feitian_sim.services.rds.errors import READ_ONLY, RdsError
+from feitian_sim.services.rds.errors import ACCESS_DENIED, NO_SUCH_TABLE, READ_ONLY, RdsError
 from feitian_sim.services.rds.facts import (
     LagSampled,
     MemberRecovered,
@@ -90,6 +91,8 @@ class Member:
         self._disks: tuple[Disk, ...] = ()
         # Whether its host gets another version.
         self._is_paused = False
+        # Called as soon as it is paused.
+        self._on_paused: list[Callable[[], object]] = []
         self._has_disks = True
         self.storage: Storage
         # One of them while the member is recovered.
@@ -107,7 +110,7 @@ class Member:
             on_primary=self._learn_primary,
         )
         for message_class, handler in self._handlers().items():
-            self.endpoint.serve(message_class, handler, NEEDS[message_class])
+            self.endpoint.serve(message_class, partial(self._serve, handler), NEEDS[message_class])
         self.sim.probes.append(self._tell_lag)
         instance.owner.on_death(self._died)
         self.run(self._begin())
@@ -122,6 +125,13 @@ class Member:
             m.AppendRedo: self._append,
             m.ReadRows: self._read,
         }
+
+    def _serve(self, handle: Callable[[IncomingCall], object], call: IncomingCall) -> None:
+        """The guard has checked the right to the database that the message names, so that must be this one."""
+        if call.message.database == self.database.name:
+            handle(call)
+        else:
+            call.reply(m.Refused(ACCESS_DENIED, f"this server does not have the database {call.message.database}"))
 
     def _as_primary(self, handle: Callable[[Primary, IncomingCall], object], call: IncomingCall) -> None:
         if self._primary is not None and self.is_primary:
@@ -176,7 +186,7 @@ class Member:
 
     def _begin(self) -> Steps:
         """Begin a life: recover from the disks, then follow the primary."""
-        start_ns, self._has_disks = self.sim.now, True
+        start_ns, self._has_disks, self._follower = self.sim.now, True, None
         data_disk = Disk(self.sim, self.instance.disk("vdb"))
         log_disk = Disk(self.sim, self.instance.disk("vdc")) if self.database.log_disk else data_disk
         self._disks = (data_disk, log_disk)
@@ -193,6 +203,8 @@ class Member:
         replayed = yield from self.storage.open()
         lsn = self.storage.applied_lsn
         self.sim.emit(MemberRecovered(self.database.name, self.name, lsn, replayed, start_ns))
+        if self._is_paused:
+            return
         self._follower = Follower(self)
         self.lease.stand()
         yield from self._follower.follow()
@@ -284,7 +296,11 @@ class Member:
     def _stand_later(self, pause_ns: int) -> None:
         """Let another candidate go first."""
         self.lease.resign()
-        self.instance.owner.call_later(pause_ns, self.lease.stand)
+        self.instance.owner.call_later(pause_ns, self._stand)
+
+    def _stand(self) -> None:
+        if not self._is_paused:
+            self.lease.stand()
 
     def _deposed(self) -> None:
         """The lease is lost, or not certain any more."""
@@ -299,14 +315,19 @@ class Member:
             primary.end()
             # Its session may go on.
             self.lease.withdraw()
+            if self._on_paused:
+                self._stop()
         return primary is not None
 
     def _begin_anew(self) -> Steps:
-        """End this life of the server, and begin another from the disks."""
+        """End this life of the server, and begin another from the disks, unless it is paused."""
         self._follower = None
-        for disk in dict.fromkeys(self._disks):
+        disks = self._disks
+        for disk in dict.fromkeys(disks):
             yield from disk.close()
-        yield from self._begin()
+        # Another reason to begin anew may have come meanwhile.
+        if self._disks is disks and not self._is_paused:
+            yield from self._begin()
 
     def _died(self) -> None:
         self.sim.probes.remove(self._tell_lag)
@@ -325,15 +346,24 @@ class Member:
         done()
 
     def pause(self, done: Callable[[], object]) -> None:
-        """Hand over and stop, until :meth:`resume`."""
+        """Hand over and stop, until :meth:`resume`. A primary stops too if its term ends before it has handed over."""
+        self._on_paused.append(done)
+        self.run(self._hand_over(self._primary))
 
-        def left() -> None:
-            self._end_term()
-            self._follower = None
-            self._is_paused = True
+    def _hand_over(self, primary: Primary | None) -> Steps:
+        if primary is not None:
+            yield from primary.leave()
+        if self._on_paused and (primary is None or self._primary is primary):
+            self._stop()
+
+    def _stop(self) -> None:
+        waiting, self._on_paused = self._on_paused, []
+        self._is_paused = True
+        self._end_term()
+        self._follower = None
+        self.lease.resign()
+        for done in waiting:
             done()
-
-        self.run(self._leave(left))
 
     def resume(self) -> None:
         """Begin again, as another version of the server."""
@@ -355,6 +385,10 @@ class Member:
         if follower is None or not storage.is_consistent:
             call.reply(m.Refused(READ_ONLY, "this member cannot be read now"))
             return
+        for statement in message.statements:
+            if not storage.has(statement.table):
+                call.reply(m.Refused(NO_SUCH_TABLE, f"there is no table {statement.table}"))
+                return
         results = yield from storage.when_ready(lambda: tuple([self._result(one) for one in message.statements]))
         size = sum(
             [storage.rows_bytes(one.table, result) for one, result in zip(message.statements, results, strict=True)]

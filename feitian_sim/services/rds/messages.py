@@ -205,3 +205,8 @@ class StopMembers:
 @record
 class Stopped:
     """Agent to operator: they have."""
+
+
+def refusals_in(answer: object) -> tuple[str, ...]:
+    """The error codes in an answer of RDS; none for any other answer."""
+    return (answer.code,) if isinstance(answer, Refused) else ()

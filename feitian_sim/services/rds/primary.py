@@ -141,7 +141,13 @@ class Primary:
 
     def _commit(self, transaction: Transaction) -> Steps:
         written_ns = self._sim.now
-        lsn = yield from self._transactions.write(transaction, self.epoch)
+        try:
+            lsn = yield from self._transactions.write(transaction, self.epoch)
+        except RdsError as error:
+            # Nothing is written. Nobody else rolls back a transaction that has begun to commit.
+            transaction.error = error.code
+            self._transactions.roll_back(transaction)
+            raise
         if lsn:
             answered = CallEvent(self._sim)
             self.gate.wait(lsn, self._sim.now, partial(answered.arrived, None))

@@ -5,6 +5,7 @@ from __future__ import annotations
 from feitian_sim.runtime.subsystem import Number, Subsystem, every_server
 from feitian_sim.services.rds import metrics
 from feitian_sim.services.rds.config import RdsConfig
+from feitian_sim.services.rds.errors import SERVER_ERRORS
 from feitian_sim.services.rds.ports import AGENT_ROLE
 
 RDS = Subsystem(
@@ -22,6 +23,8 @@ RDS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    refusals=SERVER_ERRORS,
+    refusals_in="feitian_sim.services.rds.messages:refusals_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
     build="feitian_sim.services.rds.wiring:build",
 )

@@ -19,7 +19,7 @@ from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.services.rds.agent import DatabaseAgent, vacate
 from feitian_sim.services.rds.backups import BackupStore
 from feitian_sim.services.rds.client import DatabaseClient
-from feitian_sim.services.rds.config import RdsConfig
+from feitian_sim.services.rds.config import RdsClientConfig, RdsConfig
 from feitian_sim.services.rds.instances import DatabaseInstances, instances_of
 from feitian_sim.services.rds.lease import replicas_of, service_of
 from feitian_sim.services.rds.ports import AGENT_PORT, AGENT_ROLE
@@ -70,8 +70,10 @@ class RdsCell:
         endpoint = self._kuafu.endpoint(owner, machine, port, self._identities.user(name))
         return self.client_of(endpoint, database, name, load)
 
-    def client_of(self, endpoint: Endpoint, database: str, name: str, load: str = "") -> DatabaseClient:
-        """A client for the process that has this endpoint."""
+    def client_of(
+        self, endpoint: Endpoint, database: str, name: str, load: str = "", config: RdsClientConfig | None = None
+    ) -> DatabaseClient:
+        """A client for the process that has this endpoint. ``config``: by default that of the scenario."""
         resolver = self._nuwa.agent(endpoint.machine).resolver
         finder = LeaderFinder(endpoint, LeaderDirectory(resolver, service_of(database)))
         replicas: list[tuple[str, ...]] = [()]
@@ -81,7 +83,7 @@ class RdsCell:
 
         resolver.follow(replicas_of(database), learn, endpoint.owner)
         return DatabaseClient(
-            self._sim, endpoint, finder, lambda: replicas[0], database, self.config.client, name=name, load=load
+            self._sim, endpoint, finder, lambda: replicas[0], database, config or self.config.client, name=name, load=load
         )
 
 

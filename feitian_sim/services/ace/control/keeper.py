@@ -109,6 +109,10 @@ class Keeper:
 
     # What others say
 
+    def has_version(self, version: str) -> bool:
+        """Whether the application has this version."""
+        return any(one.version == version for one in self.config.versions)
+
     def release(self, version: str, done: Callable[[], object]) -> None:
         """The developer wants this version from now on."""
         record, now_ns = self.record, self._sim.now

@@ -19,6 +19,7 @@ from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Fleet, Instances
 from feitian_sim.services.ace.control.keeper import Keeper
 from feitian_sim.services.ace.control.records import Application, unpacked
+from feitian_sim.services.ace.errors import NOT_FOUND
 from feitian_sim.services.ace.permissions import ENGINE, RELEASE
 from feitian_sim.services.ace.ports import CONTROL_PORT, CONTROL_ROLE
 
@@ -112,4 +113,8 @@ def _reported(term: Term, call: IncomingCall) -> None:
 
 def _release(term: Term, call: IncomingCall) -> None:
     message: m.ReleaseVersion = call.message
-    term.keepers[message.application].release(message.version, lambda: call.reply(m.Done()))
+    keeper = term.keepers.get(message.application)
+    if keeper is None or not keeper.has_version(message.version):
+        call.reply(m.Answer(NOT_FOUND))
+    else:
+        keeper.release(message.version, lambda: call.reply(m.Done()))

@@ -97,6 +97,7 @@ class DiskRequests:
         """Make a disk."""
         asked: m.CreateDisk = call.message
         name = f"d-{asked.token}"
+        check_token(self._disks.get(name), asked.user)
         # A repeated request makes the same record again, unless the disk is in use already.
         changes = () if name in self._disks else (self.made(name, asked.user, asked.size_bytes, asked.snapshot),)
         self._log.write(changes, lambda: call.reply(m.Created(name)))
@@ -194,6 +195,7 @@ class DiskRequests:
         asked: m.CreateSnapshot = call.message
         name = f"s-{asked.token}"
         if name in self._snapshots:
+            check_token(self._snapshots[name], asked.user)
             self._log.write((), lambda: call.reply(m.Created(name)))
             return
         disk = self._disk(asked.user, asked.disk)
@@ -285,6 +287,12 @@ class DiskRequests:
     def _describe_again(self, call: IncomingCall) -> None:
         if not call.has_expired:
             self.describe(call, self._snapshots.get(call.message.id))
+
+
+def check_token(made: Instance | Disk | Snapshot | None, user: str) -> None:
+    """Raises :class:`EcsError` if what a request's token has made is another user's."""
+    if made is not None and made.user != user:
+        raise EcsError(errors.PARAMETER, "another user has used this token")
 
 
 #: Devices of data disks, in their order.

@@ -15,7 +15,7 @@ from feitian_sim.services.ecs.config import EcsConfig, FlavourConfig
 from feitian_sim.services.ecs.errors import EcsError
 from feitian_sim.services.ecs.facts import RequestRefused
 from feitian_sim.services.ecs.master.controller import Controller
-from feitian_sim.services.ecs.master.disk_requests import DATA_DEVICES, DiskRequests
+from feitian_sim.services.ecs.master.disk_requests import DATA_DEVICES, DiskRequests, check_token
 from feitian_sim.services.ecs.paths import image_path
 from feitian_sim.services.ecs.records import SYSTEM_DEVICE, Disk, Goal, Instance, Snapshot
 
@@ -53,7 +53,9 @@ class InstanceRequests:
         self._used: dict[str, tuple[int, int]] = {}
         self._made: dict[str, str] = {}
         for instance in controller.instances.values():
-            self._count(instance.user, 1, instance.cores)
+            # One that is being deleted has left the quota.
+            if instance.goal != "deleted":
+                self._count(instance.user, 1, instance.cores)
             self._made[instance.token] = instance.id
 
     def serve(self, call: IncomingCall) -> None:
@@ -68,6 +70,13 @@ class InstanceRequests:
     def _count(self, user: str, instances: int, cores: int) -> None:
         there = self._used.get(user, (0, 0))
         self._used[user] = there[0] + instances, there[1] + cores
+
+    def _check_quota(self, user: str, more_instances: int, more_cores: int) -> None:
+        instances, cores = self._used.get(user, (0, 0))
+        quota = self._config.quota
+        if instances + more_instances > quota.instances or cores + more_cores > quota.cores:
+            has = f"{user} has {instances} instances with {cores} virtual processors"
+            raise EcsError(errors.QUOTA, f"{has}; at most {quota.instances} with {quota.cores} are allowed")
 
     def _flavour(self, name: str) -> FlavourConfig:
         flavour = self._config.flavours.get(name)
@@ -88,15 +97,12 @@ class InstanceRequests:
         asked: m.RunInstance = call.message
         made = self._made.get(asked.token)
         if made is not None:
+            check_token(self._controller.instances.get(made), asked.user)
             # It may not be durable yet.
             self._controller.log.write((), lambda: call.reply(m.Created(made)))
             return
         flavour = self._flavour(asked.flavour)
-        instances, cores = self._used.get(asked.user, (0, 0))
-        quota = self._config.quota
-        if instances + 1 > quota.instances or cores + flavour.cores > quota.cores:
-            has = f"{asked.user} has {instances} instances with {cores} virtual processors"
-            raise EcsError(errors.QUOTA, f"{has}; at most {quota.instances} with {quota.cores} are allowed")
+        self._check_quota(asked.user, 1, flavour.cores)
         if asked.program not in self._programs():
             raise EcsError(
                 errors.PARAMETER, f"there is no program {asked.program}; there are {', '.join(self._programs())}"
@@ -138,6 +144,8 @@ class InstanceRequests:
             found.append(
                 replace(disks.made(f"d-{asked.token}-{number}", asked.user, size_bytes, snapshot), instance=name)
             )
+        if len(dict.fromkeys(asked.existing)) < len(asked.existing):
+            raise EcsError(errors.PARAMETER, "a disk is named twice")
         found += [replace(disks.attachable(asked.user, disk), instance=name) for disk in asked.existing]
         if len(found) > 1 + len(DATA_DEVICES):
             raise EcsError(errors.PARAMETER, f"an instance has at most {len(DATA_DEVICES)} data disks")
@@ -156,7 +164,8 @@ class InstanceRequests:
         if asked.change == "start" and state == "stopping":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is just being stopped")
         if instance.goal == _GOALS[asked.change]:
-            done()
+            # The goal may not be durable yet.
+            controller.log.write((), done)
             return
         if asked.change == "delete":
             self._count(asked.user, -1, -instance.cores)
@@ -169,6 +178,7 @@ class InstanceRequests:
         state = self._controller.state_of(instance)
         if state != "stopped":
             raise EcsError(errors.INSTANCE_STATUS, f"{instance.id} is {state}: only a stopped instance can be resized")
+        self._check_quota(asked.user, 0, flavour.cores - instance.cores)
         self._count(asked.user, 0, flavour.cores - instance.cores)
         changed = replace(instance, flavour=asked.flavour, cores=flavour.cores, memory_bytes=flavour.memory)
         self._controller.log.write((changed,), lambda: call.reply(m.Done()))
@@ -195,8 +205,8 @@ class InstanceRequests:
         kind: type[Any] = Snapshot if asked.id.startswith("s-") else Disk if asked.id.startswith("d-") else Instance
         found = controller.log.all(kind).get(asked.id)
         if found is not None and found.user != asked.user:
-            found = None
-        if kind is not Instance:
+            call.reply(m.Described(None, "gone"))
+        elif kind is not Instance:
             self._disks.describe(call, found)
         elif asked.until:
             controller.await_state(
