@@ -99,6 +99,7 @@ from feitian_sim.checking.schedule_bounds import bound_invariants
 from feitian_sim.checking.service_discovery import FoundAgain, NobodyDeadIsListed
 from feitian_sim.checking.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
 from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeNeverGoesBack
+from feitian_sim.checking.tenants import RefusalsCome, RefusalsLeaveNothing, VacatingEnds, WrongRequestsAreRefused
 from feitian_sim.checking.worker_stops import StoppedWorkersStayAway
 
 
@@ -152,6 +153,8 @@ def _all(config: CheckConfig) -> list[Invariant]:
         NothingIsCutOff(),
         InstancesAreLimited(),
         RequestsEndOnce(),
+        WrongRequestsAreRefused(),
+        RefusalsLeaveNothing(),
     ]
     return found if config.liveness is None else [*found, *_in_time(config, tree, installed)]
 
@@ -240,6 +243,8 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded, installed: VersionsAr
         InstancesRunAgain(config, recoverable),
         InstanceRequestsEnd(config, recoverable),
         StatementsEnd(config, recoverable),
+        RefusalsCome(config, recoverable),
+        VacatingEnds(config, recoverable),
         RolloutsEnd(config, installed, recoverable),
         *_promised(Core(config, recoverable)),
     ]

@@ -19,6 +19,7 @@ _LINEARIZABLE = {
     "ots.rows": {
         "update": "put",
         **{op: op for op in ("get", "put", "insert", "swap", "delete", "pair", "scan")},
+        "batch": "put",
     },
     "oss.objects": {
         **dict.fromkeys(("get", "part", "head"), "get"),

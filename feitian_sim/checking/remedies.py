@@ -70,6 +70,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "FX11a": "a request must wait: add jobs that need more than the cluster has",
         "SN2": "an alarm must fire: add a rule for silent machines with a time shorter than the faults",
         "EC5": "let the ecs-instances load make snapshots, and disks from them",
+        "TN2": "the wrong-requests load must end within the run: give it fewer requests, or a shorter think",
         "AC3": "an instance must leave: add a release to the application, or let it scale in",
     }
 )

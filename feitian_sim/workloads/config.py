@@ -28,6 +28,7 @@ from feitian_sim.workloads.history_config import (
 )
 from feitian_sim.workloads.instance_config import InstancesLoad, InstanceTraceLoad
 from feitian_sim.workloads.lock_config import LockLoad
+from feitian_sim.workloads.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.nuwa_config import NuwaLoad
 from feitian_sim.workloads.object_config import ObjectsLoad, ObjectTraceLoad
 from feitian_sim.workloads.odps_config import OdpsQueriesLoad
@@ -38,6 +39,7 @@ from feitian_sim.workloads.popularity_config import Popularity
 from feitian_sim.workloads.rds_config import RdsBankLoad, RdsOltpLoad
 from feitian_sim.workloads.rpc_config import RpcLoad
 from feitian_sim.workloads.web_config import WebLoad
+from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
 from feitian_sim.workloads.ycsb_config import YcsbLoad
 
 _HERE = "feitian_sim.workloads"
@@ -194,6 +196,8 @@ KINDS: tuple[LoadKind, ...] = (
     LoadKind(RdsBankLoad, f"{_HERE}.rds_bank:BankClients", needs=("rds",)),
     LoadKind(OdpsQueriesLoad, f"{_HERE}.odps_load:QueryClients", needs=("odps",)),
     LoadKind(WebLoad, f"{_HERE}.web_load:WebVisitors", needs=("ace",)),
+    LoadKind(WrongRequestsLoad, f"{_HERE}.wrong_requests.load:WrongRequests"),
+    LoadKind(MaintenanceLoad, f"{_HERE}.maintenance:Maintenance"),
 )
 
 

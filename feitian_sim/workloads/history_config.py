@@ -157,6 +157,7 @@ class TableHistoryRatios(StrictModel):
     delete: float = weight("deletions of a row", 1)
     pair: float = weight("writes of two rows together", 1)
     scan: float = weight("reads of all rows of a group", 1)
+    batch: float = weight("writes of a row in one batch with a write to another group, whose condition never holds")
 
 
 class TableHistoryLoad(HistoryLoad):

@@ -69,7 +69,7 @@ class ObjectHistory(HistoryOfSteps):
         if self.config.delete_all:
             while not self._recorder.finished:
                 yield self._sim.timeout(_AGAIN_NS)
-            yield from self._delete_all()
+            yield from delete_all(self._sim, self._clients[0], self.name, has_versions=self.config.versioning)
         self._is_done = True
 
     def _create(self) -> Steps:
@@ -87,26 +87,6 @@ class ObjectHistory(HistoryOfSteps):
                 yield from client.put(self.name, _ORIGIN, self._content(_COPIED))
                 return
             except OssError:
-                yield self._sim.timeout(_AGAIN_NS)
-
-    def _delete_all(self) -> Steps:
-        """Delete all objects, then the bucket. What a lost answer hides is found by the next look."""
-        client, bucket = self._clients[0], self.name
-        while True:
-            try:
-                if self.config.versioning:
-                    for one in (yield from client.list_versions(bucket)).objects:
-                        yield from client.delete(bucket, one.key, one.version)
-                else:
-                    listed = yield from client.list(bucket)
-                    yield from client.delete_many(bucket, [one.key for one in listed.objects])
-                for upload in (yield from client.list_uploads(bucket)):
-                    yield from client.abort_upload(bucket, upload.key, upload.upload)
-                yield from client.delete_bucket(bucket)
-                return
-            except OssError as error:
-                if error.code == NO_SUCH_BUCKET:
-                    return
                 yield self._sim.timeout(_AGAIN_NS)
 
     @property
@@ -191,3 +171,23 @@ class ObjectHistory(HistoryOfSteps):
         if len(content) == 1 and content[0].begin_bytes == begin and begin + content[0].size_bytes in ends:
             return content[0].source
         return "+".join(f"{run.source}[{run.begin_bytes}:{run.size_bytes}]" for run in content)
+
+
+def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versions: bool) -> Steps:
+    """Delete all objects, then the bucket. What a lost answer hides is found by the next look."""
+    while True:
+        try:
+            if has_versions:
+                for one in (yield from client.list_versions(bucket)).objects:
+                    yield from client.delete(bucket, one.key, one.version)
+            else:
+                listed = yield from client.list(bucket)
+                yield from client.delete_many(bucket, [one.key for one in listed.objects])
+            for upload in (yield from client.list_uploads(bucket)):
+                yield from client.abort_upload(bucket, upload.key, upload.upload)
+            yield from client.delete_bucket(bucket)
+            return
+        except OssError as error:
+            if error.code == NO_SUCH_BUCKET:
+                return
+            yield sim.timeout(_AGAIN_NS)

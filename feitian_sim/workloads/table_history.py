@@ -62,7 +62,7 @@ class TableHistory(HistoryOfSteps):
         """See :class:`HistoryClient`: the new value; before it, for a swap the old one and for a pair the other row."""
         value = f"{client}.{number}"
         match op:
-            case "put" | "update" | "insert":
+            case "put" | "update" | "insert" | "batch":
                 return value
             case "swap":
                 return f"{self._seen.get((client, key), '')}>{value}"
@@ -110,6 +110,16 @@ class TableHistory(HistoryOfSteps):
                 for code in (yield from tables.write_batch(table, writes, together=True)):
                     if code:
                         raise OtsError(code, "two rows together")
+            case "batch":
+                # The batch goes to the partition of its first row. After a split the second one is elsewhere.
+                other = f"g{(int(group[1:]) + 1) % self.config.groups}", "never"
+                writes = [
+                    RowWrite("put", other, self._row(value), condition=Condition(exists=True)),
+                    RowWrite("put", (group, name), self._row(value)),
+                ]
+                _, code = yield from tables.write_batch(table, writes)
+                if code:
+                    raise OtsError(code, "a row of a batch")
         return ""
 
     def _row(self, value: str) -> Row:

@@ -16,11 +16,13 @@ from feitian_sim.workloads.config import KINDS, ClientLoad, MixLoad, RequestsLoa
 from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.workloads.history_config import FileHistoryLoad, NuwaHistoryLoad, unscripted
 from feitian_sim.workloads.job_templates import JobFile
+from feitian_sim.workloads.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.online_config import MixFile, OnlineLoad
 from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.packing_config import PackingLoad
 from feitian_sim.workloads.rpc_config import RpcLoad
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
+from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
 
 
 def load_names(loads: Sequence[Any]) -> list[str]:
@@ -56,6 +58,10 @@ def check_load(
     if isinstance(load, RequestsLoad):
         problems += _machine_problems(load.machine, cluster)
     needs = next((kind.needs for kind in (*KINDS, *more_kinds) if type(load) is kind.config), ())
+    if isinstance(load, WrongRequestsLoad):
+        needs = (load.service,)
+    elif isinstance(load, MaintenanceLoad):
+        needs = (load.role.partition(".")[0],)
     problems += [
         f"this load needs {name}: add the {name} section to the scenario" for name in needs if name not in subsystems
     ]

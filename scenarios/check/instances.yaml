@@ -16,6 +16,10 @@ ecs:
   flavours:
     small: {cores: 1, memory: 64MiB}
     large: {cores: 2, memory: 128MiB}
+    # For wrong requests: above every machine, and above the quota together with any other instance.
+    vast: {cores: 1, memory: 64GiB}
+    whole: {cores: 64, memory: 64MiB}
+  quota: {cores: 64}
   images:
     tiny: {size: 256KiB, boot_read: 128KiB, boot_cpu: 50ms}
   system_disk: 1GiB
@@ -38,6 +42,8 @@ load:
     per_host: 1
     changes: {reboot: 1, stop: 1, migrate: 4, snapshot: 1, resize: 1, disk: 3, copy_disk: 3}
     change_every: {kind: uniform, low: 100ms, high: 1s}
+  - {kind: wrong-requests, name: wrong, service: ecs, think: 300ms}
+  - {kind: maintenance, role: ecs.host, start: 3s, stop: 12s, think: 2s, lasts: 500ms}
 
 check:
   profile: swarm

@@ -33,5 +33,6 @@ load:
     ratios: {get: 3, part: 1, head: 1, put: 3, insert: 1, upload: 1, abort: 0.5, copy: 1, delete: 1, list: 1}
     delete_all: true
   - {kind: object-history, name: versions, clients: 2, operations: 20, files: 1, think: 100ms, start: 3s, versioning: true, delete_all: true}
+  - {kind: wrong-requests, name: wrong, service: oss, start: 1s, requests: 12}
   - {kind: object-history, name: after, clients: 1, operations: 6, files: 2, think: 50ms, start: 26500ms, delete_all: true}
 check: {faults_until: 12s, converge: 14s}

@@ -34,8 +34,16 @@ ace:
         reload: 300ms  # later than an instance stops, so that some requests come to a closed door
         retries: 2
         health: {every: 300ms, timeout: 200ms, fall: 2}
+    - name: broken  # for wrong requests
+      flavour: small
+      instances: 1
+      pages: {read: {steps: [{kind: compute, time: 1ms}]}}
+      versions: [{version: '1.0', start: 100ms, errors: 100%}, {version: '1.1', start: 100ms}]
+      routing: {timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
 load:
   - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, patience: 4s, processes: 3}
+  - {kind: wrong-requests, name: wrong, service: ace, think: 2s}
+  - {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
   - {kind: web, name: after, application: app, start: 25s, stop: 29s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, patience: 4s, processes: 3}
 
 check: {faults_until: 16s, converge: 8s}

@@ -98,6 +98,7 @@ load:
       overwrite: INSERT OVERWRITE TABLE totals SELECT shop, item FROM sales WHERE quantity > 7
       append: INSERT INTO TABLE totals SELECT shop, city FROM shops WHERE region = 'east'
       totals: SELECT city, count(*) AS rows_there, min(shop) AS first FROM totals GROUP BY city
+  - {kind: wrong-requests, name: wrong, service: odps, requests: 4, think: 1500ms}
   - {kind: odps-queries, name: after, clients: 1, start: 25s, limit: 2, queries: {count: SELECT count(*) AS sales FROM sales}}
 
 check:

@@ -33,6 +33,7 @@ from tests.mutants import (
     rights,
     stripes,
     tables,
+    tenants,
     transport,
 )
 from tests.mutants.mutant import Mutant
@@ -69,6 +70,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *stripes.MUTANTS,
     *replicas.MUTANTS,
     *races.MUTANTS,
+    *tenants.MUTANTS,
 )
 
 #: Rows of the catalogue that are not planted here, and why.

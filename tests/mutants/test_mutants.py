@@ -30,7 +30,7 @@ _QUICK = (
     "OWN-260", "OWN-261", "OWN-262", "DY-01", "OWN-265", "OWN-266", "OWN-267", "OWN-268", "OWN-270",
     "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-03", "OD-06", "RD-03",
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
-    "OWN-280", "OWN-281", "OWN-282", "OWN-283", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
+    "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
 )  # fmt: skip
 _SEEDS = 40
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an

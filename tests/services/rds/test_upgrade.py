@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.dayu.facts import Installed
+from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
-from feitian_sim.services.rds.facts import PrimaryReady, PrimaryStopped
+from feitian_sim.services.rds.facts import MemberRecovered, PrimaryReady, PrimaryStopped
+from feitian_sim.services.rds.primary import Primary
+from feitian_sim.services.rds.wiring import RdsCell
 
 TEXT = """\
 name: rds-upgrade
@@ -36,3 +41,32 @@ def test_a_standby_is_upgraded_before_its_primary_which_hands_over_in_no_time():
     assert ready[1] - stopped_ns < 50_000_000
     assert ran.metrics["rds.lost_transactions_count"] == 0
     assert ran.metrics["rds.longest_commit_pause_s"] < 2
+
+
+def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_begins_anew():
+    operator = "load: [{kind: maintenance, role: rds.agent, start: 15s, stop: 30s, think: 1s, lasts: 2s}]\n"
+    platform = build(load_text(TEXT.partition("load:")[0] + operator))
+    stopped, recovered = [], []
+    platform.sim.facts.subscribe(PrimaryStopped, lambda now_ns, fact: stopped.append((fact.member, now_ns)))
+    platform.sim.facts.subscribe(MemberRecovered, lambda now_ns, fact: recovered.append((fact.member, fact.start_ns)))
+    platform.run()
+    assert stopped
+    for member, stopped_ns in stopped:
+        began_ns = next(start_ns for name, start_ns in recovered if name == member and start_ns >= stopped_ns)
+        assert 2 * SECOND <= began_ns - stopped_ns < 3 * SECOND
+
+
+def test_a_primary_that_is_deposed_while_it_hands_over_stops_too(monkeypatch: pytest.MonkeyPatch):
+    platform = build(load_text(TEXT.partition("load:")[0].replace("45s", "16s")))
+    sim, done = platform.sim, []
+    monkeypatch.setattr(Primary, "leave", lambda _: iter([sim.event()]))
+
+    def pause() -> None:
+        member = platform.context.cell(RdsCell).program.primary_of("bank")
+        assert member is not None
+        member.pause(lambda: done.append(sim.now))
+        sim.call_later(SECOND // 2, member.lease.resign)
+
+    sim.call_at(15 * SECOND, pause)
+    platform.run()
+    assert done == [15 * SECOND + SECOND // 2]

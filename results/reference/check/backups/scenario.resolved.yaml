@@ -119,7 +119,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -145,6 +147,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -240,7 +246,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -371,6 +377,12 @@ ecs:
     large:
       cores: 2
       memory: 128MiB
+    vast:
+      cores: 1
+      memory: 64GiB
+    whole:
+      cores: 64
+      memory: 64MiB
   images:
     tiny:
       size: 256KiB
@@ -395,7 +407,7 @@ ecs:
     most_sent: 3.0
   quota:
     instances: 100000
-    cores: 1000000
+    cores: 64
   client:
     deadline: 8s
 rds:
@@ -505,7 +517,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

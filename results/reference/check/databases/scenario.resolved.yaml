@@ -121,6 +121,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
   model: explicit
   masters: 3
@@ -148,6 +149,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -243,7 +248,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -316,6 +321,12 @@ ecs:
     large:
       cores: 2
       memory: 128MiB
+    vast:
+      cores: 1
+      memory: 64GiB
+    whole:
+      cores: 64
+      memory: 64MiB
   images:
     tiny:
       size: 256KiB
@@ -340,7 +351,7 @@ ecs:
     most_sent: 3.0
   quota:
     instances: 100000
-    cores: 1000000
+    cores: 64
   client:
     deadline: 8s
 rds:
@@ -354,7 +365,9 @@ rds:
     replicas: 1
     when_standby_silent: go-on-alone
     allow_data_loss: false
-    tables: []
+    tables:
+    - name: notes
+      row: 2KiB
     dataset:
       kind: bank
       accounts: 8
@@ -364,7 +377,7 @@ rds:
       log: 64KiB
       group_commit: true
       checkpoint_every: 2s
-      keep_redo: 16KiB
+      keep_redo: 2KiB
     transactions:
       lock_wait: 2s
       idle: 1s
@@ -394,6 +407,18 @@ load:
   transfer: 3.0
   read_replica: 1.0
   most: 5
+- name: wrong
+  start: 8s
+  kind: wrong-requests
+  service: rds
+  requests: 6
+  think: 1500ms
+- start: 5s
+  kind: maintenance
+  role: rds.agent
+  think: 2s
+  lasts: 1s
+  stop: 14s
 - name: after
   start: 26s
   kind: rds-bank
@@ -414,7 +439,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

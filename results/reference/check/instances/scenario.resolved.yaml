@@ -121,7 +121,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -147,6 +149,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -242,7 +248,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -315,6 +321,12 @@ ecs:
     large:
       cores: 2
       memory: 128MiB
+    vast:
+      cores: 1
+      memory: 64GiB
+    whole:
+      cores: 64
+      memory: 64MiB
   images:
     tiny:
       size: 256KiB
@@ -339,7 +351,7 @@ ecs:
     most_sent: 3.0
   quota:
     instances: 100000
-    cores: 1000000
+    cores: 64
   client:
     deadline: 8s
 load:
@@ -376,6 +388,17 @@ load:
     kind: uniform
     low: 100ms
     high: 1s
+- name: wrong
+  start: 0s
+  kind: wrong-requests
+  service: ecs
+  think: 300ms
+- start: 3s
+  kind: maintenance
+  role: ecs.host
+  think: 2s
+  lasts: 500ms
+  stop: 12s
 faults: []
 operations: []
 check:
@@ -385,7 +408,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -110,7 +110,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -136,6 +138,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -231,7 +237,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -403,6 +409,12 @@ load:
   part_size: 100KiB
   versioning: true
   delete_all: true
+- name: wrong
+  start: 1s
+  kind: wrong-requests
+  service: oss
+  requests: 12
+  think: 500ms
 - name: after
   start: 26500ms
   clients: 1
@@ -435,7 +447,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -121,7 +121,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -147,6 +149,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -242,7 +248,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -315,6 +321,12 @@ ecs:
     large:
       cores: 2
       memory: 128MiB
+    vast:
+      cores: 1
+      memory: 64GiB
+    whole:
+      cores: 64
+      memory: 64MiB
   images:
     tiny:
       size: 256KiB
@@ -339,7 +351,7 @@ ecs:
     most_sent: 3.0
   quota:
     instances: 100000
-    cores: 1000000
+    cores: 64
   client:
     deadline: 8s
 ace:
@@ -418,6 +430,52 @@ ace:
         rise: 2
         fall: 2
         refusals: true
+  - name: broken
+    pages:
+      read:
+        steps:
+        - kind: compute
+          time: 1ms
+        size: 30kB
+        sends: false
+    flavour: small
+    threads: 32
+    instances: 1
+    versions:
+    - version: '1.0'
+      start: 100ms
+      healthy: true
+      errors: 1.0
+      slower: 1.0
+      pages: {}
+    - version: '1.1'
+      start: 100ms
+      healthy: true
+      errors: 0.0
+      slower: 1.0
+      pages: {}
+    releases: []
+    rollout:
+      surge: 1
+      soak: 10s
+      drain: 10s
+      healthy_within: 5m
+      errors: 0.05
+    routing:
+      balance: least-outstanding
+      affinity: false
+      timeout: 600ms
+      queue: 1000
+      queue_timeout: 1s
+      retries: 1
+      retry_budget: 0.2
+      reload: 300ms
+      health:
+        every: 1s
+        timeout: 200ms
+        rise: 2
+        fall: 2
+        refusals: true
 load:
 - name: users
   start: 3s
@@ -439,6 +497,17 @@ load:
   stop: 18s
   processes: 3
   max_in_flight: 10000
+- name: wrong
+  start: 0s
+  kind: wrong-requests
+  service: ace
+  think: 2s
+- start: 4s
+  kind: maintenance
+  role: ace.router
+  think: 3s
+  lasts: 0s
+  stop: 14s
 - name: after
   start: 25s
   kind: web
@@ -468,7 +537,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -120,7 +120,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -146,6 +148,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -371,6 +377,12 @@ load:
   only: []
   order: random
   keep: 1000
+- name: wrong
+  start: 0s
+  kind: wrong-requests
+  service: odps
+  requests: 4
+  think: 1500ms
 - name: after
   start: 25s
   clients: 1
@@ -393,7 +405,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -121,7 +121,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -147,6 +149,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -242,7 +248,7 @@ fuxi:
     watch_every: 3s
     memory_slack: 1.0
     patience: 5s
-    launch_timeout: 10s
+    launch_timeout: 500ms
   schedule:
     groups: []
     fairness: fifo
@@ -364,8 +370,14 @@ load:
     delete: 3.0
     pair: 1.0
     scan: 1.0
+    batch: 2.0
   groups: 3
   row_size: 1kB
+- name: wrong
+  start: 3s
+  kind: wrong-requests
+  service: ots
+  think: 1s
 - name: after
   start: 24500ms
   clients: 1
@@ -383,6 +395,7 @@ load:
     delete: 1.0
     pair: 1.0
     scan: 1.0
+    batch: 0.0
   groups: 1
   row_size: 1kB
 faults: []
@@ -394,7 +407,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

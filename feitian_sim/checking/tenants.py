@@ -1,0 +1,112 @@
+"""Invariants of all services of tenants: wrong requests are refused, and processes can be vacated for maintenance."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
+
+_WRONG = ("wrong-requests",)
+
+
+class WrongRequestsAreRefused(Invariant):
+    """TN1: judged by the tables of the load ``wrong-requests``."""
+
+    id = "TN1"
+    needs = _WRONG
+    claim = "a wrong request is refused with its code, whatever fails"
+
+    @on("wrong_requests.answered")
+    def _answered(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        expected = fact.expected.split()
+        if fact.code not in expected:
+            got = f"refused with {fact.code} ({fact.text})" if fact.code else "carried out"
+            self.broken(now_ns, f"the request to {fact.request} was {got}; {' or '.join(expected)} is right")
+
+
+class RefusalsLeaveNothing(Invariant):
+    """TN2: judged by what a tenant reads after its wrong requests."""
+
+    id = "TN2"
+    needs = _WRONG
+    claim = "a refused request changes nothing"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._requests: dict[str, list[str]] = {}
+
+    @on("wrong_requests.answered")
+    def _answered(self, now_ns: int, fact: Any) -> None:
+        self._requests.setdefault(fact.load, []).append(fact.request)
+
+    @on("wrong_requests.fixture_read")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.found != fact.made:
+            requests = "; ".join(self._requests.get(fact.load, ()))
+            self.broken(now_ns, f"{fact.load} has made {fact.made}, and finds {fact.found} after these: {requests}")
+
+
+class EndsInTime(Invariant):
+    """Work that must end within the bound, once the core is healed."""
+
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._recoverable = recoverable
+        self._healed_ns = config.liveness.after
+        self._core = config.liveness.core
+        self._bound_ns = config.converge
+        #: The work that has not ended, by a key: since when, and what it is.
+        self._open: dict[str, tuple[int, str]] = {}
+
+    def settled(self, now_ns: int) -> bool:
+        """All has ended."""
+        return not self._open
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge what has not ended."""
+        for began_ns, what in self._open.values():
+            waited_ns = now_ns - max(began_ns, self._healed_ns)
+            if waited_ns >= self._bound_ns and not self._recoverable.why_not():
+                self.broken(now_ns, f"{what} has not ended after {waited_ns / 1e9:.1f} s in a healthy core")
+
+
+class RefusalsCome(EndsInTime):
+    """TN3: a server that answers a wrong request with an internal error, or keeps its locks, is tried for ever."""
+
+    id = "TN3"
+    needs = _WRONG
+    claim = "with a healthy core, a wrong request gets its refusal, and right requests after it are served"
+
+    @on("wrong_requests.tried")
+    def _tried(self, now_ns: int, fact: Any) -> None:
+        began_ns, _ = self._open.get(fact.load, (now_ns, ""))
+        self._open[fact.load] = began_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
+
+    @on("wrong_requests.decided")
+    def _decided(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        del self._open[fact.load]
+
+
+class VacatingEnds(EndsInTime):
+    """TN4: judged by the operator of the load ``maintenance``, for machines of the core."""
+
+    id = "TN4"
+    needs = ("maintenance",)
+    claim = "with a healthy core, a host, an agent of databases or a router is vacated when the operator asks for it"
+
+    @on("workloads.vacating_began")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        if fact.machine in self._core:
+            self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the order to vacate {fact.role} on {fact.machine}"
+
+    @on("workloads.vacating_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None

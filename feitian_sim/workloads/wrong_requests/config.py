@@ -1,0 +1,28 @@
+"""Configuration of ``wrong-requests``."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from feitian_sim.kernel import DurationDistribution, written
+from feitian_sim.workloads.paced_config import Load
+
+
+class WrongRequestsLoad(Load):
+    """A tenant sends requests that a service must refuse, and looks whether they have left an effect."""
+
+    kind: Literal["wrong-requests"]
+    service: Literal["ots", "oss", "ecs", "rds", "odps", "ace"] = Field(
+        description="The service that is asked. Of rds the first table of the first database that has tables is used, of "
+        "ace the first application without releases."
+    )
+    requests: int | None = Field(
+        default=None,
+        ge=1,
+        description="Requests that are drawn from the service's table, each once (count); default all.",
+    )
+    think: DurationDistribution = Field(
+        default=written("500ms"), description="Pause before each request; default 500ms. Source: chosen."
+    )

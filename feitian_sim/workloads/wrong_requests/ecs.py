@@ -1,0 +1,146 @@
+"""Wrong requests to ECS. The fixture is an instance that runs, one that is stopped, and a free disk.
+
+Requests above the quota and above all hosts need flavours of these sizes in the scenario.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+from dataclasses import replace
+from typing import Any
+
+from feitian_sim.kernel import GIB
+from feitian_sim.services.ecs import errors
+from feitian_sim.services.ecs import messages as m
+from feitian_sim.services.ecs.errors import EcsError
+from feitian_sim.services.ecs.facts import InstancePlaced
+from feitian_sim.services.ecs.records import Instance
+from feitian_sim.services.ecs.wiring import EcsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest, error_of, wrong
+
+
+class EcsTenant(Tenant):
+    """Tenant of ECS."""
+
+    undecided = (errors.TIMEOUT, errors.FORBIDDEN)
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        super().__init__(context, name)
+        self._cell = cell = context.cell(EcsCell)
+        self._ask = cell.client_of(self.endpoint(name), name, name=name).ask
+        self._operator = cell.client_of(self.operator_endpoint(), name, name=f"{name}-operator")
+        flavours = cell.config.flavours
+        self._smallest = min(flavours, key=lambda one: (flavours[one].cores, flavours[one].memory))
+        # Tokens of the fixture: they are the same in each try.
+        self._tokens = [self.new_name() for _ in range(3)]
+        # The hosts that each instance was ever given.
+        self._hosts: dict[str, dict[str, None]] = {}
+        self.sim.facts.subscribe(InstancePlaced, self._placed)
+
+    def _placed(self, _: int, fact: InstancePlaced) -> None:
+        self._hosts.setdefault(fact.instance, {})[fact.host] = None
+
+    def when_ready(self, then: Callable[[], object]) -> None:
+        """See :class:`Tenant`."""
+        self._cell.when_ready(then)
+
+    def _run(self, token: str = "", **changes: Any) -> m.RunInstance:
+        image = next(iter(self._cell.config.images))
+        return replace(m.RunInstance(token or self.new_name(), self.name, self._smallest, image), **changes)
+
+    def make(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        user, (first, second, third) = self.name, self._tokens
+        self._running: str = (yield from self._ask(self._run(first))).id
+        self._stopped: str = (yield from self._ask(self._run(second))).id
+        yield from self._ask(m.ChangeInstance(user, self._stopped, "stop"))
+        self._disk: str = (yield from self._ask(m.CreateDisk(third, user, GIB))).id
+        stopped = yield from self._ask(m.Describe(user, self._stopped, "stopped"))
+        self._system_disk: str = stopped.found.disks[0][1]
+        return str([("running", self._smallest, 1), ("stopped", self._smallest, 1), "available", "in-use"])
+
+    def read(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        states: list[object] = []
+        for name in (self._running, self._stopped, self._disk, self._system_disk):
+            described: m.Described = yield from self._ask(m.Describe(self.name, name))
+            one = described.found
+            states.append((one.goal, one.flavour, len(one.disks)) if isinstance(one, Instance) else described.state)
+        return str(states)
+
+    def requests(self) -> Iterator[WrongRequest]:
+        """See :class:`Tenant`."""
+        user, other, running, stopped, disk = self.name, f"{self.name}-other", self._running, self._stopped, self._disk
+        table: dict[str, dict[str, object]] = {
+            errors.NO_FLAVOUR: {"run a missing flavour": self._run(flavour="missing")},
+            errors.NO_IMAGE: {"run a missing image": self._run(image="missing", existing=(disk,))},
+            errors.PARAMETER: {
+                "run a missing program": self._run(program="missing"),
+                "run with too many disks": self._run(disks=((GIB, ""),) * 15, existing=(disk,)),
+                "run with one disk twice": self._run(existing=(disk, disk)),
+                "run with the token of another user": self._run(self._tokens[0], user=other),
+                "create a disk with the token of another user": m.CreateDisk(self._tokens[2], other, GIB),
+            },
+            errors.NO_INSTANCE: {
+                "delete the instance of another user": m.ChangeInstance(other, running, "delete"),
+                "attach a disk to a missing instance": m.ChangeDisk(user, disk, "attach", "i-missing"),
+            },
+            errors.NO_DISK: {"delete the disk of another user": m.ChangeDisk(other, disk, "delete")},
+            errors.NO_SNAPSHOT: {"create a disk from a missing snapshot": m.CreateDisk(self.new_name(), user, 0, "s-no")},
+            errors.NO_HOST: {"migrate to a missing host": m.MigrateInstance(user, running, "missing")},
+            errors.DISK_SIZE: {"create half a disk": m.CreateDisk(self.new_name(), user, GIB // 2)},
+            errors.INSTANCE_STATUS: {
+                "resize a running instance": m.ResizeInstance(user, running, self._smallest),
+                "reboot a stopped instance": m.ChangeInstance(user, stopped, "reboot"),
+                "migrate a stopped instance": m.MigrateInstance(user, stopped),
+            },
+            errors.DISK_STATUS: {
+                "delete an attached disk": m.ChangeDisk(user, self._system_disk, "delete"),
+                "detach a system disk": m.ChangeDisk(user, self._system_disk, "detach"),
+                "attach a disk to a second instance": m.ChangeDisk(user, self._system_disk, "attach", running),
+            },
+            **self._too_large(),
+        }
+        for expected, messages in table.items():
+            yield from (wrong(name, expected, self._ask, message) for name, message in messages.items())
+        delete = m.ChangeInstance(user, running, "delete")
+        yield wrong("delete an instance without the right", errors.FORBIDDEN, self._operator.ask, delete)
+        yield wrong("await the instance of another user", errors.NO_INSTANCE, self._see, other)
+        # A new master knows neither the hosts nor what runs there.
+        yield wrong(
+            "migrate to the same host", errors.SAME_HOST, self._stay, undecided=(errors.INSTANCE_STATUS, errors.NO_HOST)
+        )
+
+    def _too_large(self) -> dict[str, dict[str, object]]:
+        """Requests for flavours that are above the quota together with the fixture, or above what any machine has."""
+        config, found = self._cell.config, dict[str, dict[str, object]]()
+        machine_bytes = max(kind.machine.memory for kind in self.context.datacenter.config.kinds)
+        used = config.flavours[self._smallest].cores
+        for name, flavour in config.flavours.items():
+            if used + flavour.cores > config.quota.cores:
+                found[errors.QUOTA] = {
+                    "run above the quota": self._run(flavour=name),
+                    "resize above the quota": m.ResizeInstance(self.name, self._stopped, name),
+                }
+            elif 2 * used + flavour.cores <= config.quota.cores and flavour.memory > machine_bytes:
+                too_large = self._run(flavour=name, existing=(self._disk,))
+                found[errors.NO_STOCK] = {"run what no host has room for": too_large}
+        return found
+
+    def _see(self, user: str) -> Steps:
+        """To another user the instance must look like one that is not there."""
+        described: m.Described = yield from self._ask(m.Describe(user, self._stopped, "stopped"))
+        if described.found is None:
+            raise EcsError(errors.NO_INSTANCE)
+
+    def _stay(self) -> Steps:
+        """Migrate the instance to its first host. That is wrong as long as it had no other."""
+        hosts = self._hosts[self._running]
+        error = None
+        if len(hosts) == 1:
+            error = yield from error_of(self._ask(m.MigrateInstance(self.name, self._running, next(iter(hosts)))))
+        if len(hosts) > 1:
+            raise EcsError(OVERTAKEN)
+        if error is not None:
+            raise error

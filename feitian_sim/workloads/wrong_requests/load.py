@@ -1,0 +1,80 @@
+"""The load that takes a tenant through its steps, and publishes what came of them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from typing import Any
+
+from feitian_sim.kernel import MILLISECOND
+from feitian_sim.runtime.service_error import ServiceError
+from feitian_sim.runtime.subsystem import resolved
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
+from feitian_sim.workloads.wrong_requests.facts import FixtureRead, StepDecided, StepTried, WrongRequestAnswered
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest
+
+#: Pause before a step is tried again.
+_AGAIN_NS = 300 * MILLISECOND
+
+
+class WrongRequests:
+    """One load: a tenant that sends one request at a time."""
+
+    def __init__(self, config: WrongRequestsLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        #: See :class:`Finite`.
+        self.finished = False
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        service = self.config.service
+        self._sim = context.sim
+        self._tenant: Tenant = resolved(f"{__package__}.{service}:{service.title()}Tenant")(context, self.name)
+        self._choices, self._pauses = (context.stream(self.name, "tenant", purpose) for purpose in ("choice", "think"))
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._tenant.when_ready, lambda: self._sim.process(self._run()))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`: the invariants check the answers."""
+        return []
+
+    def _run(self) -> Steps:
+        tenant = self._tenant
+        made = yield from self._decided("make the fixture", tenant.make, lambda _: False)
+        left = list(tenant.requests())
+        for _ in range(min(len(left), self.config.requests or len(left))):
+            yield self._sim.timeout(self.config.think.sample(self._pauses))
+            yield from self._send(left.pop(self._choices.integer(len(left))))
+        found = yield from self._decided("read the fixture", tenant.read, lambda code: code not in tenant.undecided)
+        self._sim.trace(FixtureRead, self.name, made, str(found))
+        yield from tenant.remove()
+        self.finished = True
+
+    def _send(self, request: WrongRequest) -> Steps:
+        def decides(code: str) -> bool:
+            return code in request.expected.split() or code not in (*self._tenant.undecided, *request.undecided)
+
+        answer = yield from self._decided(request.name, request.send, decides)
+        code, text = (answer.code, answer.text) if isinstance(answer, ServiceError) else ("", "")
+        if code != OVERTAKEN:
+            self._sim.trace(WrongRequestAnswered, self.name, request.name, request.expected, code, text)
+
+    def _decided(self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool]) -> Generator[Any, Any, Any]:
+        """Try a step until it succeeds, or fails with a code that decides; returns its result or that error."""
+        before = ""
+        while True:
+            self._sim.trace(StepTried, self.name, step, before)
+            try:
+                result = yield from steps()
+                break
+            except ServiceError as error:
+                if decides(error.code):
+                    result = error
+                    break
+                before = str(error)
+            yield self._sim.timeout(_AGAIN_NS)
+        self._sim.trace(StepDecided, self.name)
+        return result

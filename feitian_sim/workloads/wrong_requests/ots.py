@@ -1,0 +1,70 @@
+"""Wrong requests to OTS. The fixture is a table with one row."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+from functools import partial
+from typing import Any
+
+from feitian_sim.services.ots import errors
+from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
+from feitian_sim.services.ots.row_requests import RowWrite
+from feitian_sim.services.ots.rows import Row
+from feitian_sim.services.ots.wiring import OtsCell, insist
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
+
+_THERE, _MISSING = ("group", 1), ("group", 2)
+_RIGHT: Row = {"value": "right"}
+_WRONG: Row = {"value": "wrong"}
+
+
+class OtsTenant(Tenant):
+    """Tenant of OTS."""
+
+    undecided = (errors.TIMEOUT, errors.NO_PERMISSION)
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        super().__init__(context, name)
+        self._cell = context.cell(OtsCell)
+        self._table = name.replace("-", "_")
+        self._client = self._cell.client(self.endpoint(name))
+        self._operator = self._cell.client(self.operator_endpoint())
+
+    def when_ready(self, then: Callable[[], object]) -> None:
+        """See :class:`Tenant`."""
+        self._cell.when_ready(then)
+
+    def make(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        yield from insist(partial(self._client.create_table, self._table, {"group": "string", "row": "integer"}))
+        yield from self._client.put(self._table, _THERE, _RIGHT)
+        return str([(_THERE, _RIGHT)])
+
+    def read(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        self._client.rows.forget(self._table)
+        return str((yield from self._client.scan(self._table, (), ())))
+
+    def requests(self) -> Iterator[WrongRequest]:
+        """See :class:`Tenant`."""
+        client, table = self._client, self._table
+        false = Condition(equals=(("value", "wrong"),))
+        yield from (
+            wrong("insert a row that exists", CONDITION_FAILED, client.put, table, _THERE, _WRONG, Condition(False)),
+            wrong("replace a missing row", CONDITION_FAILED, client.put, table, _MISSING, _WRONG, Condition(True)),
+            wrong("update a row with another value", CONDITION_FAILED, client.update, table, _THERE, _WRONG, (), false),
+            wrong("delete a row with another value", CONDITION_FAILED, client.delete, table, _THERE, false),
+            wrong("write rows together, one on a false condition", CONDITION_FAILED, self._together, false),
+            wrong("write a row with half a key", errors.INVALID_KEY, client.put, table, _THERE[:1], _WRONG),
+            wrong("write to a missing table", errors.NOT_EXIST, client.put, f"{table}_missing", _THERE, _WRONG),
+            wrong("create a table that exists", errors.ALREADY_EXIST, client.create_table, table, {"other": "string"}),
+            wrong("write a row without the right", errors.NO_PERMISSION, self._operator.put, table, _THERE, _WRONG),
+            wrong("delete a table without the right", errors.NO_PERMISSION, self._operator.delete_table, table),
+        )
+
+    def _together(self, false: Condition) -> Steps:
+        writes = [RowWrite("put", _MISSING, _WRONG), RowWrite("delete", _THERE, condition=false)]
+        codes = yield from self._client.write_batch(self._table, writes, together=True)
+        if all(codes):
+            raise errors.OtsError(codes[0])

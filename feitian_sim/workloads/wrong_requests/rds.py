@@ -1,0 +1,114 @@
+"""Wrong requests to RDS. The fixture is one row of a table that the scenario declares, and that no other load uses.
+
+Each wrong statement follows a right one in its transaction, which must be rolled back with it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+from typing import Any
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.services.rds import errors
+from feitian_sim.services.rds import messages as m
+from feitian_sim.services.rds.client import OpenTransaction
+from feitian_sim.services.rds.errors import RdsError
+from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
+from feitian_sim.services.rds.wiring import RdsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, error_of, wrong
+
+_KEY, _ROW = (0,), {"value": 0}
+#: A transaction that is too large for the redo log is tried only if so many rows make one.
+_MOST_ROWS = 1000
+
+
+class RdsTenant(Tenant):
+    """Tenant of RDS."""
+
+    undecided = (*errors.RETRIABLE, errors.ACCESS_DENIED, errors.UNKNOWN_FATE)
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        super().__init__(context, name)
+        self._cell = cell = context.cell(RdsCell)
+        database = next((one for one in cell.config.databases if one.tables), None)
+        if database is None:
+            raise ScenarioError(f"load {name}: a database of rds needs a table for it: add tables: [{{name: notes}}]")
+        self._database, self._table = database, database.tables[0].name
+        self._change = Update(self._table, _KEY, add={"value": 1})
+        # A call lasts longer than a wait for a lock.
+        patient = cell.config.client.model_copy(
+            update={"call": cell.config.client.call + database.transactions.lock_wait}
+        )
+        self._client = cell.client_of(self.endpoint(name), database.name, name, name, patient)
+        self._operator = cell.client_of(self.operator_endpoint(), database.name, f"{name}-operator", name)
+
+    def when_ready(self, then: Callable[[], object]) -> None:
+        """See :class:`Tenant`."""
+        self._cell.when_ready(self._database.name, then)
+
+    def _commit(self, *statements: Statement) -> Steps:
+        return self._client.transaction(lambda transaction: transaction.do(*statements), self.name)
+
+    def make(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        yield from self._commit(Delete(self._table, _KEY), Insert(self._table, _KEY, _ROW))
+        return str(((_KEY, _ROW),))
+
+    def read(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`. It waits if a lock was left behind."""
+        (rows,) = yield from self._commit(SelectRange(self._table, for_update=True))
+        return str(rows)
+
+    def requests(self) -> Iterator[WrongRequest]:
+        """See :class:`Tenant`."""
+        database, table, change, commit = self._database, self._table, self._change, self._commit
+        yield from (
+            wrong("insert a row that exists", errors.DUPLICATE_KEY, commit, change, Insert(table, _KEY, {"value": 1})),
+            wrong("add to a missing column", errors.UNKNOWN_COLUMN, commit, change, Update(table, _KEY, add={"no": 1})),
+            wrong("read a missing table", errors.NO_SUCH_TABLE, commit, change, Select("missing", _KEY)),
+            wrong("write without the right", errors.ACCESS_DENIED, self._operator.transaction, lambda t: t.do(change)),
+            wrong("write with the right to another database", errors.ACCESS_DENIED, self._write_as, "another"),
+            wrong("write a row that is locked", errors.LOCK_WAIT_TIMEOUT, self._write_what_is_locked),
+        )
+        if database.replicas:
+            yield wrong("read a missing table of a replica", errors.NO_SUCH_TABLE, self._client.read, Select("no", _KEY))
+        if database.transactions.idle < database.transactions.lock_wait:
+            yield wrong("commit after the locks were taken away", errors.IDLE_TIMEOUT, self._commit_too_late)
+        rows = database.storage.log // database.tables[0].row
+        if rows <= _MOST_ROWS:
+            inserts = [Insert(table, (number + 1,), _ROW) for number in range(rows)]
+            yield wrong("write more than the redo log holds", errors.TRANSACTION_TOO_LARGE, commit, change, *inserts)
+
+    def _begin(self) -> OpenTransaction:
+        """A transaction on a new connection, which is not tried again."""
+        return OpenTransaction(self._client, self.new_name(), 1)
+
+    def _write_as(self, database: str) -> Steps:
+        """The guard checks the right to the database that the message names."""
+        reply = yield from self._client.ask(m.Execute(database, self.new_name(), 1, (self._change,), True, True))
+        if isinstance(reply, m.Refused):
+            raise RdsError(reply.code, reply.text)
+
+    def _write_what_is_locked(self) -> Steps:
+        """The holder of the lock keeps talking, so that it is not rolled back as idle."""
+        holder, waiter = self._begin(), self._begin()
+        yield from holder.do(self._change)
+        waiting = self.sim.process(error_of(waiter.do(self._change)))
+        is_over = False
+        while not is_over:
+            yield self.sim.timeout(self._database.transactions.idle // 4)
+            is_over = waiting.triggered
+            yield from holder.select(self._table, _KEY)
+        for transaction in (holder, waiter):
+            yield from error_of(transaction.roll_back())
+        if waiting.value is not None:
+            raise waiting.value
+
+    def _commit_too_late(self) -> Steps:
+        """The holder of the lock is silent until another transaction has got it."""
+        holder, waiter = self._begin(), self._begin()
+        yield from holder.do(self._change)
+        yield from waiter.do(self._change)
+        yield from waiter.roll_back()
+        yield from holder.commit()

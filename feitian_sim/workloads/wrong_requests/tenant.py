@@ -1,0 +1,92 @@
+"""Tenant: the fixture and the table of wrong requests of one service."""
+
+from __future__ import annotations
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Generator, Iterator
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, ClassVar
+
+from feitian_sim.kuafu import Endpoint
+from feitian_sim.runtime.service_error import ServiceError
+from feitian_sim.workloads.context import LoadContext
+
+Steps = Generator[Any, Any, Any]
+#: In place of a code: something else has happened meanwhile, so that the request was not wrong any more.
+OVERTAKEN = "overtaken"
+
+
+@dataclass(frozen=True, slots=True)
+class WrongRequest:
+    """Row of a table. ``send()`` raises a :class:`ServiceError` if the request is refused."""
+
+    name: str
+    #: The right codes, separated by spaces.
+    expected: str
+    send: Callable[[], Steps]
+    #: Codes after which it is tried again, beside those of its service.
+    undecided: tuple[str, ...] = ()
+
+
+def wrong(
+    name: str, expected: str, send: Callable[..., Steps], *args: Any, undecided: tuple[str, ...] = ()
+) -> WrongRequest:
+    """The row of a table whose request is ``send(*args)``."""
+    return WrongRequest(name, expected, partial(send, *args), undecided)
+
+
+class Tenant(ABC):
+    """Tenant of one service. ``name``: that of its load."""
+
+    #: Codes that faults can give to any request. They decide nothing.
+    undecided: ClassVar[tuple[str, ...]]
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        self.context = context
+        self.sim = context.sim
+        self.name = name
+        self._names = 0
+
+    @abstractmethod
+    def when_ready(self, then: Callable[[], object]) -> None:
+        """Call ``then`` as soon as the service serves."""
+
+    @abstractmethod
+    def requests(self) -> Iterator[WrongRequest]:
+        """The table, without the requests that the scenario's settings do not allow. The fixture is made before."""
+
+    @abstractmethod
+    def make(self) -> Generator[Any, Any, str]:
+        """Make the fixture; returns what :meth:`read` must find. It is called again after an error."""
+
+    @abstractmethod
+    def read(self) -> Generator[Any, Any, str]:
+        """Read the fixture; returns it as a text."""
+
+    def remove(self) -> Steps:
+        """Remove what would disturb other invariants."""
+        yield from ()
+
+    def new_name(self) -> str:
+        """A name or token that was not used before."""
+        self._names += 1
+        return f"{self.name}-{self._names}"
+
+    def endpoint(self, user: str) -> Endpoint:
+        """The endpoint of a new client process of a user."""
+        return self.context.endpoints(self.new_name(), 1, user)[0]
+
+    def operator_endpoint(self) -> Endpoint:
+        """The endpoint of a new process of the cell's operator, who has no right to what tenants have."""
+        context, owner = self.context, self.sim.owner(f"load.{self.new_name()}")
+        return context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), context.identities.operator())
+
+
+def error_of(steps: Steps) -> Generator[Any, Any, ServiceError | None]:
+    """Take steps; returns the error that has ended them, if any."""
+    try:
+        yield from steps
+    except ServiceError as error:
+        return error
+    return None

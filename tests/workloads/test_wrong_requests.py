@@ -1,0 +1,48 @@
+"""Each service refuses every request of its table, and the tables have all refusals that need no fault."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.experiments.check.run_trial import judge
+from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.scenario import load, load_text
+from feitian_sim.workloads.wrong_requests.facts import WrongRequestAnswered
+
+CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
+
+
+@pytest.mark.parametrize(
+    ("service", "check", "seconds", "others"),
+    [
+        ("ots", "tables", 3, {"OTSPartitionUnavailable"}),
+        ("oss", "objects", 6, {"InternalError"}),
+        ("ecs", "instances", 4, set()),
+        ("rds", "databases", 8, {"1213", "1290", "2013"}),
+        ("odps", "queries", 6, set()),
+        ("ace", "pages", 4, {"502", "503", "504"}),
+    ],
+)
+def test_all_wrong_requests_are_refused_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
+    loaded, answers = load(CHECKS / f"{check}.yaml"), []
+    line = {"kind": "wrong-requests", "service": service, "think": "1ms"}
+    found = judge(
+        Arena(loaded),
+        Trial(0, (), (line,), duration=f"{seconds * 1000}ms"),
+        lambda sim: sim.facts.subscribe(WrongRequestAnswered, lambda _, fact: answers.append(fact.code)),
+    )
+    assert not found.failed, found.text
+    assert found.evaluated["TN2"] == 1, "the tenant has come to its end"
+    (subsystem,) = (one for one in loaded.scenario.subsystems if one.name == service)
+    assert set(subsystem.refusals) - set(answers) == others
+
+
+@pytest.mark.parametrize(
+    "line", ["{kind: wrong-requests, service: rds}", "{kind: maintenance, role: rds.agent, think: 1s}"]
+)
+def test_the_service_must_be_in_the_scenario(line: str):
+    with pytest.raises(ScenarioError, match="this load needs rds"):
+        load_text(f"name: none\nduration: 1s\ncluster: {{racks: 3, machines_per_rack: 1}}\nload: [{line}]\n")
