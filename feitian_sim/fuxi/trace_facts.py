@@ -265,8 +265,8 @@ class MachineBooked(Fact):
 
 @fact("fuxi.machines_status", canonical=False, detail=True)
 class MachinesStatus(Fact):
-    """At an inspection: the machines that are ``disabled`` for their marks, and those that are ``drained``, separated by
-    spaces. The times are ``fuxi.disable.back_after`` and ``fuxi.drain``."""
+    """At an inspection: the machines that are ``disabled`` for their marks or launches, and those that are ``drained``,
+    separated by spaces. The times are ``fuxi.disable.back_after`` and ``fuxi.drain``."""
 
     disabled: str
     drained: str

@@ -15,6 +15,7 @@ from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.job.application import JobApplication
 from feitian_sim.fuxi.job.data_program import Content
 from feitian_sim.fuxi.machine_host import MachineHost
+from feitian_sim.fuxi.master.context import MachineState
 from feitian_sim.fuxi.master.hard_records import Recovered
 from feitian_sim.fuxi.master.hard_state import APPS, DISABLED, ENDED, EPOCH, DescriptionStore
 from feitian_sim.fuxi.master.master import Master
@@ -95,9 +96,13 @@ class FuxiCell:
         known = term.core.context.machines if term is not None else ()
         up = " ".join([one.name for one in known if one.standing == "up"])
         self._sim.emit(WorkersStatus(TUBO_ROLE, MASTER_ROLE, up, config.heartbeat.every, config.heartbeat.timeout))
-        disabled = " ".join([one.name for one in known if one.why == "marks"])
+        disabled = " ".join([one.name for one in known if one.why == "marks" or self._is_ill_by_launches(one)])
         drained = " ".join([one.name for one in known if one.drained])
         self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain))
+
+    def _is_ill_by_launches(self, machine: MachineState) -> bool:
+        disks = self._datacenter.machine(machine.name).disks
+        return machine.why == "health" and all(disk.works and not disk.failed for disk in disks)
 
     def _jobs_and_services(self, context: CellContext) -> Kinds:
         config = self.config

@@ -199,8 +199,8 @@ class DisableConfig(StrictModel):
     back_after: Duration = Field(
         default=written("1h"),
         gt=0,
-        description="A machine that was disabled for its marks is tried again after this; default 1h. Source: own "
-        "assumption.",
+        description="A machine that was disabled for its marks or its failed launches is tried again after this; "
+        "default 1h. Source: own assumption.",
     )
 
 

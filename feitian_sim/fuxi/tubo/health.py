@@ -1,7 +1,7 @@
 """The health score of a machine, as its Tubo sees it: from 0 (of no use) to 100.
 
 It is the lower of two shares: disks that work, and launches that succeeded among the last ones. Fewer than three
-launches do not count.
+launches do not count. A disabled machine launches nothing, so its Tubo forgets the launches after a while.
 """
 
 from __future__ import annotations
@@ -25,6 +25,10 @@ class Launches:
     def ended(self, ok: bool) -> None:
         """Add the outcome of one launch."""
         self._last.append(ok)
+
+    def forget(self) -> None:
+        """Begin without any launch."""
+        self._last.clear()
 
     @property
     def score(self) -> int:

@@ -332,9 +332,16 @@ class TuboServer:
     def _look_at_health(self) -> None:
         """A score that has changed is told at once: beats may be elided."""
         score = self.core.health(*self._disks())
+        if score < self._config.disable.health <= self._health:
+            self.process.later(self._config.disable.back_after, self._forget_launches)
         if score != self._health:
             self._health = score
             self._registration.beat()
+
+    def _forget_launches(self) -> None:
+        """The machine may be disabled for its launches, and then has no new ones by which its score could recover."""
+        self.core.forget_launches()
+        self._look_at_health()
 
     @property
     def news(self) -> Outgoing | None:

@@ -50,6 +50,10 @@ class Tubo(Processes):
             others=tuple(name for name in self._said if name not in told),
         )
 
+    def forget_launches(self) -> None:
+        """Let the launches so far count no more in the health score."""
+        self._launches.forget()
+
     def health(self, working_disks: int, disks: int) -> int:
         """The health score of the machine."""
         return health(self._launches.score, working_disks, disks)
