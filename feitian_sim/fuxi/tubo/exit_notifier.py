@@ -21,6 +21,15 @@ class ExitNotifier:
         self._machine = machine
         self._call_ns = call_ns
         self._retry_ns = retry_ns
+        # The ends in each report that is not answered yet.
+        self._under_way: dict[int, tuple[AppHere, list[_End]]] = {}
+        self._reports = 0
+        endpoint.owner.on_death(self._keep_unanswered)
+
+    def _keep_unanswered(self) -> None:
+        """An end leaves the process table only with the answer: the next Tubo reports the others again."""
+        for app, ends in self._under_way.values():
+            app.gone += ends
 
     def tell(self, app: AppHere) -> None:
         """Report to the application master, at its latest address, all ends that were not reported."""
@@ -37,14 +46,17 @@ class ExitNotifier:
             self._call(app, WorkersGone(app.name, self._machine, unit, workers, reason, unused), ends)
 
     def _call(self, app: AppHere, message: WorkersGone, ends: list[_End]) -> None:
+        self._reports = number = self._reports + 1
+
+        def answered(_: object) -> None:
+            del self._under_way[number]
+
         def failed(_: CallError) -> None:
+            del self._under_way[number]
             app.gone += ends
             self._endpoint.sim.trace(EndUnheard, self._machine, app.name, "application")
             self._endpoint.owner.call_later(self._retry_ns, self.tell, app)
 
         if app.address:
-            self._endpoint.call(app.address, message, self._call_ns, _nothing, failed)
-
-
-def _nothing(_: object) -> None:
-    """A callback for calls whose result does not matter."""
+            self._under_way[number] = app, ends
+            self._endpoint.call(app.address, message, self._call_ns, answered, failed)

@@ -7,6 +7,7 @@ is answered. The answer may contain the workers' next work.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.config import FuxiConfig
@@ -81,7 +82,19 @@ class Reporter:
         self._endpoint.call(self.address, self._under_way, self._config.call, self._answered, self._failed)
 
     def _failed(self, _: CallError) -> None:
-        self._endpoint.owner.call_later(self._config.retry, self._send)
+        self._endpoint.owner.call_later(self._config.retry, self._send_again)
+
+    def _send_again(self) -> None:
+        """Repeat the report, without the workers that have ended meanwhile: a new master would adopt them."""
+        report, workers = self._under_way, self.app.workers
+        if type(report) is WorkersReady:
+            left = tuple(number for number in report.workers if number in workers and workers[number].state == RUNNING)
+            if not left:
+                self._under_way = None
+                self._report()
+                return
+            self._under_way = replace(report, workers=left)
+        self._send()
 
     def _answered(self, answer: Assign | Heard) -> None:
         self._under_way = None
