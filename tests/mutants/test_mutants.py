@@ -41,7 +41,7 @@ _FOUND_BY = {
     "OWN-94": 1, "OWN-133": 25, "OWN-140": 3, "OWN-143": 11, "OWN-47": 8, "OWN-92": 7, "OWN-68": 1, "OWN-69": 1,
     "OWN-71": 1, "OWN-120": 7, "OWN-121": 1, "OWN-224": 13, "OWN-227": 4, "OWN-210": 4, "RD-03": 1, "OD-03": 1,
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
-    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 15, "OWN-363": 2,
+    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 3, "OWN-363": 2,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")

@@ -3,7 +3,8 @@ question: Does a worker stay away when it is stopped before it has started, and 
   heard at last?
 description: 'For `feitian check`: the cell of `check/fuxi.yaml` with fewer cores. Twice, a job takes the whole
   idle cell, and an urgent job takes it away a moment later, while most of the Tubos are down. So workers are stopped
-  while they start, or before their Tubo has heard of them.'
+  while they start, or before their Tubo has heard of them. Before that, workers die in a rack that is cut off,
+  and no backup instances hide it.'
 seed: 1
 runs: 1
 duration: 7s
@@ -187,7 +188,7 @@ fuxi:
     stream_patience: 800ms
     adopt_within: 600ms
     backup:
-      enabled: true
+      enabled: false
       finished: 0.9
       factor: 2.0
       check_every: 200ms
@@ -229,6 +230,52 @@ fuxi:
     share: 0.25
     back_after: 1s
 load:
+- name: first
+  start: 0s
+  clients: 1
+  ramp: 0s
+  limit: 1
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: first
+      user: user
+      group: ''
+      priority: 0
+      tasks:
+        work:
+          instances: 14
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 200ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
 - name: wide
   start: 0s
   arrival:
@@ -390,7 +437,36 @@ load:
           program: null
   order: random
 faults:
-- at: 1230ms
+- at: 300ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: switch-loss
+  target:
+    rack: r3
+  duration: 400ms
+- at: 650ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: kuafu.proxy
+    machine: r3/m0
+  restart_after: 5ms
+- at: 310ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: fuxi.worker
+    machine: r3/m0
+  restart_after: 50ms
+- at: 1130ms
   together: false
   age: 0s
   start: 0s
