@@ -195,8 +195,9 @@ class Controller:
         if self._is_over:
             return
         if self._database.is_off(machine) and machine not in self._joining:
-            # It is told when it joins.
+            # It is told when it joins. A batch may have waited for it alone.
             del self._told[machine]
+            self.look()
             return
         lacking = self._database.lacking(machine)
         if not lacking:
