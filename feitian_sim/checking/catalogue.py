@@ -84,6 +84,7 @@ from feitian_sim.checking.quota_return import BorrowedIsGivenBack
 from feitian_sim.checking.read_freshness import FreshReadsAreFresh, ReadsAskTheNewestLeader
 from feitian_sim.checking.registrations import LeadersServe, NamesLeadToServers, NodesComeBack, WorkersRegister
 from feitian_sim.checking.renewals import CapabilitiesAreRenewed, LeasesAreRenewed, NewsArrive
+from feitian_sim.checking.repairs import LostCopiesAreReplaced
 from feitian_sim.checking.resources import resource_invariants
 from feitian_sim.checking.rpc import (
     AtMostOnce,
@@ -238,7 +239,7 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded, installed: VersionsAr
         NobodyDeadIsListed(config, recoverable),
         FoundAgain(config, recoverable),
         JobsEnd(config, recoverable),
-        SilenceIsNoticed(config),
+        SilenceIsNoticed(config, recoverable),
         DashboardsAreFresh(config, recoverable),
         InstancesRunAgain(config, recoverable),
         InstanceRequestsEnd(config, recoverable),
@@ -266,4 +267,5 @@ def _promised(core: Core) -> list[Invariant]:
         WorkersAreReplaced(core),
         RequestsAreAnswered(core),
         OperationsEnd(core),
+        LostCopiesAreReplaced(core),
     ]

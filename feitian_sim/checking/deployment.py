@@ -57,6 +57,8 @@ class VersionsAreInstalled(Invariant):
         self.crashed: dict[str, None] = {}
         #: Machines without which rollouts go on, and since when.
         self.away: dict[str, int] = {}
+        #: Machines that the operator has ordered to leave for good.
+        self.leaving: dict[str, bool] = {}
         self._epochs: dict[str, int] = {}
 
     def version(self, process: Process) -> str:
@@ -68,7 +70,7 @@ class VersionsAreInstalled(Invariant):
     def processes(self, modules: Any) -> list[Process]:
         """The processes of these modules that Dayu deploys and that have ever run, on machines that answer."""
         deployed = [(machine, name) for name in self.roles if _module(name) in modules for machine in self.machines(name)]
-        return [one for one in deployed if one in self.running and one[0] not in self.away]
+        return [one for one in deployed if one in self.running and not self.is_excused(one[0])]
 
     def machines(self, role: str) -> list[str]:
         """The machines on which Dayu deploys a role."""
@@ -90,6 +92,14 @@ class VersionsAreInstalled(Invariant):
     @on("hardware.machine_restarted")
     def _restarted(self, now_ns: int, fact: Any) -> None:
         self.crashed.pop(fact.machine, None)
+
+    @on("operations.ordered")
+    def _operated(self, now_ns: int, fact: Any) -> None:
+        self.leaving[fact.machine] = fact.action == "decommission"
+
+    def is_excused(self, machine: str) -> bool:
+        """Whether rollouts go on without a machine: it is away, or it is down and may have left."""
+        return machine in self.away or (machine in self.crashed and self.leaving.get(machine, False))
 
     @on("dayu.node_away")
     def _lost(self, now_ns: int, fact: Any) -> None:
@@ -223,7 +233,7 @@ class GatesAreKept(Invariant):
         soak_ns = 0 if fact.is_back else care.canary_ns if before.is_canary else care.soak_ns
         for machine in before.machines.split():
             process = (machine, before.role)
-            if machine in self._installed.away or process not in self._installed.running:
+            if self._installed.is_excused(machine) or process not in self._installed.running:
                 continue
             runs = self._installed.version(process)
             if runs != before.version:
@@ -326,6 +336,8 @@ class RolloutsEnd(Invariant):
         self._installed = installed
         self._ordered: dict[Process, tuple[int, str]] = {}
         self._waits: Any = None
+        # Whether the source of packages is in the core. Without it a machine that has missed one cannot get it.
+        self._has_packages = True
         # The last step of a rollout. A machine that comes and goes delays each step, and there are many.
         self._stepped_ns = 0
 
@@ -334,6 +346,11 @@ class RolloutsEnd(Invariant):
         self._waits, self._stepped_ns = None, now_ns
         for machine in fact.machines.split():
             self._ordered[machine, fact.role] = (now_ns, fact.version)
+
+    @on("runtime.role_status")
+    def _status(self, now_ns: int, fact: Any) -> None:
+        if fact.role == "dayu.source":
+            self._has_packages = fact.placed in self._core
 
     @on("dayu.batch_waits")
     def _waiting(self, now_ns: int, fact: Any) -> None:
@@ -348,7 +365,7 @@ class RolloutsEnd(Invariant):
         if self._waits is None:
             self.broken(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
         machines = self._installed.machines(self._waits.role)
-        healthy = [machine for machine in machines if machine in self._core]
+        healthy = [one for one in machines if one in self._core and (one, self._waits.role) in self._installed.running]
         if len(healthy) > _quorum(self._installed.roles[self._waits.role]):
             self.broken(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 
@@ -362,6 +379,8 @@ class RolloutsEnd(Invariant):
         for process, (ordered_ns, version) in self._ordered.items():
             waits = self._waits is not None and self._waits.role == process[1]
             if waits or process[0] not in self._core or now_ns - max(ordered_ns, self._from_ns) < self._bound_ns:
+                continue
+            if process[0] in self._installed.away and not self._has_packages:
                 continue
             self.evaluated += 1
             runs = self._installed.version(process)

@@ -37,6 +37,8 @@ class _Drops(Invariant):
         self._reported: dict[Replica, dict[int, None]] = {}
         self._condemned: dict[Replica, dict[int, None]] = {}
         self._order: Any = None
+        # The last move that has ended, and when.
+        self._move: tuple[int, Any] = (-1, None)
 
     @on("hardware.disk_damaged")
     def _hit(self, now_ns: int, fact: Any) -> None:
@@ -70,6 +72,10 @@ class _Drops(Invariant):
                 if replica in known:
                     known[replica].pop(fact.epoch, None)
 
+    @on("pangu.move")
+    def _moved(self, now_ns: int, fact: Any) -> None:
+        self._move = now_ns, fact
+
     @on("pangu.drop_ordered")
     def _ordered(self, now_ns: int, fact: Any) -> None:
         self._order = fact
@@ -86,7 +92,10 @@ class _Drops(Invariant):
         self.evaluated += 1
         flaws = {server: self._flaw(server, order, disks) for server in order.listed.split()}
         left = sum(not flaw for flaw in flaws.values())
-        if left < order.wanted:
+        moved_ns, move = self._move
+        is_moved = moved_ns == now_ns and (move.chunk, move.source) == (order.chunk, order.server)
+        # A move exchanges one copy for another, also of a chunk that has lost a third one meanwhile.
+        if left < order.wanted and not (is_moved and flaws.get(move.target) == ""):
             kept = ", ".join(f"{server} ({flaw or 'counts'})" for server, flaw in flaws.items()) or "none"
             text = f"the master orders {order.server} to drop a good copy of chunk {order.chunk}"
             self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on living servers: {kept}")

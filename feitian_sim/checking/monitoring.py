@@ -11,6 +11,7 @@ from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
 
 _NEEDS = ("shennong",)
 #: Rules whose condition is silence itself.
@@ -59,6 +60,13 @@ class AlarmsRestOnSamples(Invariant):
         # When samples of each machine were taken into account.
         self._counted_ns: dict[str, list[int]] = {}
         self._firing: dict[tuple[str, str], None] = {}
+        # Machines that the operator has ever taken out of service: their silence is no alarm any more.
+        self._excused: dict[str, None] = {}
+
+    @on("operations.ordered")
+    def _taken_out(self, now_ns: int, fact: Any) -> None:
+        if fact.action != "add":
+            self._excused[fact.machine] = None
 
     @on("shennong.watched")
     def _watched(self, now_ns: int, fact: Any) -> None:
@@ -97,7 +105,7 @@ class AlarmsRestOnSamples(Invariant):
         if self._firing.pop((fact.rule, fact.subject), self) is self:
             self.broken(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
         rule = self._rules[fact.rule]
-        is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE
+        is_of_one = not rule.scope and rule.rule_kind in _OF_SILENCE and _machine_of(fact.subject) not in self._excused
         if is_of_one and self._heard_ns(fact.subject, now_ns) < fact.fired_ns:
             self.broken(now_ns, f"{fact.rule} is resolved for {fact.subject}, from which no sample has come")
 
@@ -142,8 +150,9 @@ class SilenceIsNoticed(Invariant):
     claim = "with a healthy core, a machine that is down has an alarm within the bound, and one of the core has none"
     when: ClassVar[When] = "liveness"
 
-    def __init__(self, config: CheckConfig) -> None:
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__()
+        self._recoverable = recoverable
         assert config.liveness is not None
         self._core = config.liveness.core
         self._from_ns = config.liveness.after
@@ -186,7 +195,7 @@ class SilenceIsNoticed(Invariant):
 
     def at_end(self, now_ns: int) -> None:
         """Judge the alarms of silence."""
-        if not self._silences or now_ns < self._from_ns + self._bound_ns:
+        if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
             return
         self.evaluated += 1
         wrong = self._wrong(now_ns - self._bound_ns)

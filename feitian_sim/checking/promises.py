@@ -38,6 +38,7 @@ class Core(Invariant):
         self.machines = dict.fromkeys(config.liveness.core)
         self.healed_ns = config.liveness.after
         self.bound_ns = config.converge
+        self.replicas = config.budget.replicas
         self.roles: dict[str, Any] = {}
         self._recoverable = recoverable
 
@@ -59,6 +60,10 @@ class Core(Invariant):
     def can_lead(self, *roles: str) -> bool:
         """Whether each of these roles that the platform has runs in the core."""
         return all(self.running(role) for role in roles if role in self.roles)
+
+    def has_racks(self, count: int) -> bool:
+        """Whether chunk servers of the core run in so many racks."""
+        return len({one.partition("/")[0] for one in self.running("pangu.chunkserver")}) >= count
 
     @property
     def is_healthy(self) -> bool:

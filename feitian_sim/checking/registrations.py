@@ -87,6 +87,8 @@ class NamesLeadToServers(Promises):
         super().__init__(core)
         self._names: dict[str, Any] = {}
         self._known: dict[str, list[tuple[str, str]]] = {}
+        # By machine: the last inspection at which its agent had no session.
+        self._missing_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
     def _named(self, now_ns: int, fact: Any) -> None:
@@ -98,10 +100,19 @@ class NamesLeadToServers(Promises):
         if fact.machine in self.core.machines:
             self._known[fact.service].append((fact.machine, fact.addresses))
 
+    @on("runtime.session_missing")
+    def _missing(self, now_ns: int, fact: Any) -> None:
+        self._missing_ns[fact.machine] = now_ns
+
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Servers of the core that are not listed, and listed ones that do not serve."""
+        """Agents without a session, candidates and servers that are not listed, and listed ones that do not serve."""
         core = self.core
+        for machine, time_ns in self._missing_ns.items():
+            if time_ns == now_ns and machine in core.machines:
+                yield Open(machine, f"the Nuwa agent of {machine} has no session")
         for service, name in self._names.items():
+            for machine in core.among(name.absent):
+                yield Open((service, machine), f"{machine} runs {service} and is no candidate in its election")
             servers = name.servers.split()
             if not servers and core.among(name.candidates):
                 yield Open(service, f"no server of {service} is elected, of {name.candidates}", name.session_ns)

@@ -12,8 +12,11 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.checking.resources import Name, name_of
 
-#: The masters without which a service cannot recover.
-_MASTERS = ("fuxi.master", "pangu.master")
+
+def _can_recover(core: Core) -> bool:
+    """Whether the core has what a service needs: the masters, and racks for the replicas of new files."""
+    has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
+    return core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
 
 
 class PartitionsAreServed(Promises):
@@ -54,7 +57,7 @@ class PartitionsAreServed(Promises):
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """The keys that nobody serves."""
-        for app, bounds in self._bounds.items() if self.core.can_lead(*_MASTERS) else ():
+        for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
             loaded = self._loaded.get(app, {}).values()
             served = [one for one in loaded if self._until_ns.get((app, one.worker), 0) > now_ns]
             for key in bounds:
@@ -109,7 +112,7 @@ class WorkersAreReplaced(Promises):
     def open(self, now_ns: int) -> Iterator[Open]:
         """The roles that lack workers."""
         self._overdue.clear()
-        for role, wanted in self._wanted.items() if self.core.can_lead(*_MASTERS) else ():
+        for role, wanted in self._wanted.items() if _can_recover(self.core) else ():
             self.evaluated += 1
             count = sum(name[1:3] == role for name in self._running)
             if count < wanted:
@@ -146,7 +149,7 @@ class RequestsAreAnswered(Invariant):
         is_served = fact.ok and fact.start_ns >= core.healed_ns
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
         self.evaluated += is_served
-        if not fact.ok and fact.start_ns >= self._from_ns and core.is_healthy and core.can_lead(*_MASTERS):
+        if not fact.ok and fact.start_ns >= self._from_ns and _can_recover(core):
             self.broken(now_ns, f"a request of {fact.load}, begun in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
@@ -154,7 +157,7 @@ class RequestsAreAnswered(Invariant):
         core = self._core
         waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
         is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns
-        if is_late and core.is_healthy and core.can_lead(*_MASTERS):
+        if is_late and _can_recover(core):
             self.broken(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
 
     def settled(self, now_ns: int) -> bool:

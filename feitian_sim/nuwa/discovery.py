@@ -36,6 +36,10 @@ class NamedService(Protocol):
         """The machines of its living processes."""
         ...
 
+    def absent(self) -> Sequence[str]:
+        """The machines of its living processes that take no part in its election."""
+        ...
+
     def addresses(self) -> Sequence[str]:
         """The addresses to which its name should lead."""
         ...

@@ -151,6 +151,11 @@ class LeaderElection:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [machine for machine, one in self._latest.items() if one.address]
 
+    def absent(self) -> list[str]:
+        """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
+        nodes = self._cell.most_advanced.state.tree.nodes
+        return [machine for machine, one in self._latest.items() if one.address and one.candidate.path not in nodes]
+
     def addresses(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [one.address for one in self._latest.values() if one.address and one.is_leader]

@@ -56,6 +56,10 @@ class NamedServers:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [process.machine.name for process in self._sessions if process.alive]
 
+    def absent(self) -> list[str]:
+        """None: there is no election."""
+        return []
+
     def addresses(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         return [process.address for process in self._sessions if process.alive]

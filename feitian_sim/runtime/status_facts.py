@@ -46,6 +46,7 @@ class NameStatus(Fact):
     """The addresses to which the name of a service should lead, and those that Nuwa lists.
 
     ``candidates``: the machines of the living processes that could serve. ``session_ns``: how long a dead one stays.
+    ``absent``: the candidates that have no file in the directory of their election.
     """
 
     service: str
@@ -53,6 +54,7 @@ class NameStatus(Fact):
     servers: str
     listed: str
     session_ns: int
+    absent: str
 
 
 @fact("runtime.name_known", canonical=False, detail=True)
@@ -62,6 +64,13 @@ class NameKnown(Fact):
     machine: str
     service: str
     addresses: str
+
+
+@fact("runtime.session_missing", canonical=False, detail=True)
+class SessionMissing(Fact):
+    """The Nuwa agent of a machine runs and has no session, so its resolver learns of no change."""
+
+    machine: str
 
 
 @fact("run.inspected", canonical=False, detail=True)

@@ -12,7 +12,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.hardware import Daemon
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.runtime.status_facts import Inspected, NameKnown, NameStatus, RoleStatus
+from feitian_sim.runtime.status_facts import Inspected, NameKnown, NameStatus, RoleStatus, SessionMissing
 
 #: Inspections within the bound. What fails only now and then is hardly ever wrong in all of them.
 _PER_BOUND = 8
@@ -27,12 +27,13 @@ class Inspections:
         self._end_ns = end_ns
         self._every_ns = -(-config.converge // _PER_BOUND)
         #: The time of the next inspection.
-        self.next_ns = config.liveness.after
+        self.next_ns = self._last_ns = config.liveness.after
 
     def inspect(self) -> None:
         """Publish the status of roles, of names, and what the subsystems add."""
         context = self._context
         self.next_ns += self._every_ns
+        self._last_ns = context.sim.now
         self._tell_roles()
         nuwa = context.find(NuwaCell)
         if nuwa is not None:
@@ -40,6 +41,11 @@ class Inspections:
         for tell in context.at_inspection:
             tell()
         context.sim.emit(Inspected(self._end_ns))
+
+    def finish(self) -> None:
+        """Inspect at the end of the scenario. A run that ends early has no open promise that could be overdue."""
+        if self._last_ns < self._end_ns <= self._context.sim.now:
+            self.inspect()
 
     def _tell_roles(self) -> None:
         context = self._context
@@ -60,8 +66,11 @@ class Inspections:
         for service, named in nuwa.named.items():
             lists = named.candidates(), named.addresses(), nuwa.listed(service)
             candidates, servers, listed = (" ".join(one) for one in lists)
-            emit(NameStatus(service, candidates, servers, listed, named.session_ns))
+            emit(NameStatus(service, candidates, servers, listed, named.session_ns, " ".join(named.absent())))
         for agent in nuwa.agents:
+            client = agent.client
+            if agent.daemon.alive and client is not None and (client.is_over or not client.session):
+                emit(SessionMissing(agent.machine.name))
             for service, addresses in agent.resolver.followed.items():
                 if agent.daemon.alive and service in nuwa.named:
                     emit(NameKnown(agent.machine.name, service, " ".join(addresses)))

@@ -293,6 +293,8 @@ class Platform:
         else:
             self._runs_on_to(scenario.duration)
         self._sample()
+        if self._inspections is not None:
+            self._inspections.finish()
         for probe in sim.final_probes:
             probe()
         for told in sim.unfinished.told():

@@ -3,7 +3,7 @@ name: check-drains
 question: Does every drain, renewal and registration come to its end, whatever fails on the way?
 description: >-
   For `feitian check`: ten machines with a service, jobs, files and monitoring. While faults strike, Dayu drains one machine and
-  puts it back into service, drains another, decommissions a third, and upgrades Shennong. Capabilities expire within the run unless they are
+  puts it back into service, drains another, decommissions a third, and upgrades Shennong, which one machine misses. Capabilities expire within the run unless they are
   renewed, and the authority's key changes.
 seed: 1
 duration: 26s
@@ -35,7 +35,7 @@ pangu:
   election: {session: 1200ms, retry: 100ms}
   heartbeat: {every: 300ms, timeout: 900ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  drain: {retry_after: 500ms, linger: 500ms}
+  drain: {bandwidth: 6MB/s, retry_after: 500ms, linger: 500ms}
   client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   dataset: {bytes: 16MiB, file_size: 2MiB}
 fuxi:
@@ -68,10 +68,14 @@ dayu:
   orders: [{kind: upgrade, at: 1s, versions: {shennong: '1.1'}}]
 
 operations:
-  - {kind: machine-drain, at: 1500ms, target: {machine: r4/m1}}
-  - {kind: machine-decommission, at: 3s, target: {machine: r3/m1}}
-  - {kind: machine-drain, at: 4s, target: {machine: r2/m1}}
+  - {kind: machine-drain, at: 1s, target: {machine: r4/m1}}
+  - {kind: machine-drain, at: 2s, target: {machine: r0/m0}}  # where the master of the service starts
+  - {kind: machine-decommission, at: 3s, target: {machine: r2/m1}}  # with a server of Nuwa
   - {kind: machine-add, at: 5s, target: {machine: r4/m1}}
+
+faults:
+  # Away for longer than Dayu, Fuxi and Pangu wait.
+  - {kind: machine-crash, at: 800ms, duration: 4500ms, target: {machine: r3/m0}}
 
 load:
   - kind: fuxi-service
@@ -101,6 +105,7 @@ load:
 
 check:
   profile: swarm
+  keep_faults: true
   faults_until: 6s
   converge: 12s
   budget: {servers_down: 1}

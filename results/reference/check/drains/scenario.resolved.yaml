@@ -1,8 +1,9 @@
 name: check-drains
 question: Does every drain, renewal and registration come to its end, whatever fails on the way?
 description: "For `feitian check`: ten machines with a service, jobs, files and monitoring. While faults strike,
-  Dayu drains one machine and puts it back into service, drains another, decommissions a third, and upgrades Shennong.
-  Capabilities expire within the run unless they are renewed, and the authority's key changes."
+  Dayu drains one machine and puts it back into service, drains another, decommissions a third, and upgrades Shennong,
+  which one machine misses. Capabilities expire within the run unless they are renewed, and the authority's key
+  changes."
 seed: 1
 runs: 1
 duration: 26s
@@ -110,6 +111,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
   model: explicit
   masters: 3
@@ -167,7 +169,7 @@ pangu:
     bundle: none
   rebalance: none
   drain:
-    bandwidth: 800Mbit/s
+    bandwidth: 48Mbit/s
     per_server: 2
     per_cluster: 1000
     retry_after: 500ms
@@ -551,23 +553,32 @@ load:
   every: 2s
   deadline: 2s
   stop: 5s
-faults: []
+faults:
+- at: 800ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    machine: r3/m0
+  kind: machine-crash
+  duration: 4500ms
 operations:
-- at: 1500ms
+- at: 1s
   target:
     machine: r4/m1
     mode: all
   kind: machine-drain
-- at: 3s
+- at: 2s
   target:
-    machine: r3/m1
+    machine: r0/m0
     mode: all
-  kind: machine-decommission
-- at: 4s
+  kind: machine-drain
+- at: 3s
   target:
     machine: r2/m1
     mode: all
-  kind: machine-drain
+  kind: machine-decommission
 - at: 5s
   target:
     machine: r4/m1
@@ -582,7 +593,7 @@ check:
     disks_lost: 0
     lost_instead: 0.0
     replicas: 3
-  keep_faults: false
+  keep_faults: true
   knobs: {}
   sometimes: {}
 expect: []

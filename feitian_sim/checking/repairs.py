@@ -1,0 +1,66 @@
+"""Liveness invariant of repairs after a server is cut off: its copies exist, and are of no use to anybody."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.promises import Core
+
+
+class LostCopiesAreReplaced(Invariant):
+    """PG3c: PG3 and PG20 count the copies on all machines that are up; this one only those that clients are sent to.
+
+    It is judged at the end of a run in which no server has come or gone for the bound.
+    """
+
+    id = "PG3c"
+    needs = ("pangu",)
+    claim = "with a healthy core, the replicas and pieces of a server that stays cut off are made anew on others"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__()
+        self._core = core
+        self._changed_ns = core.healed_ns
+        self._closed_ns: dict[int, int] = {}
+        self._unavailable: dict[int, None] = {}
+
+    @on("pangu.server_dead", "pangu.server_returned", "pangu.master_ready", "pangu.corruption_found")
+    def _changed(self, now_ns: int, fact: Any) -> None:
+        self._changed_ns = max(self._changed_ns, now_ns)
+
+    @on("pangu.chunk_closed")
+    def _closed(self, now_ns: int, fact: Any) -> None:
+        self._closed_ns[fact.chunk] = now_ns
+
+    @on("pangu.chunk_unavailable", "pangu.chunk_lost")
+    def _away(self, now_ns: int, fact: Any) -> None:
+        self._unavailable[fact.chunk] = None
+
+    @on("pangu.chunk_available")
+    def _back(self, now_ns: int, fact: Any) -> None:
+        self._unavailable.pop(fact.chunk, None)
+
+    def _is_due(self, now_ns: int, since_ns: int, width: int) -> bool:
+        core = self._core
+        return now_ns - max(since_ns, self._changed_ns) >= core.bound_ns and core.is_healthy and core.has_racks(width)
+
+    @on("pangu.chunk_told")
+    def _chunk(self, now_ns: int, fact: Any) -> None:
+        core, holders = self._core, fact.holders.split()
+        if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
+            self.evaluated += 1
+            if len(fact.believed.split()) < min(core.replicas, len(holders)):
+                self.broken(now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve")
+
+    @on("pangu.stripe_told")
+    def _stripe(self, now_ns: int, fact: Any) -> None:
+        if self._is_due(now_ns, 0, fact.pieces) and not self._unavailable and not fact.missing:
+            self.evaluated += 1
+            if len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver"))):
+                self.broken(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
+
+    def settled(self, now_ns: int) -> bool:
+        """It is judged by the seeds that run to their end."""
+        return True
