@@ -31,6 +31,7 @@ from feitian_sim.checking.consensus import (
     PromisesAreKept,
 )
 from feitian_sim.checking.coordination import (
+    CommandsAreAsSent,
     CommandsOnce,
     FencedExclusion,
     NoticeBeforeEffect,
@@ -183,6 +184,7 @@ def _of_nuwa(tree: TreeIsAsCommanded) -> list[Invariant]:
         NoticeBeforeEffect(tree),
         FencedExclusion(),
         SessionsEndLate(),
+        CommandsAreAsSent(),
     ]
 
 

@@ -54,6 +54,37 @@ class TreeIsAsCommanded(Invariant):
             self.broken(now_ns, text)
 
 
+class CommandsAreAsSent(Invariant):
+    """NW19: validity of consensus. The other invariants of the log take its commands as given."""
+
+    id = "NW19"
+    needs = ("nuwa",)
+    surely_with = ("nuwa-history",)
+    claim = "each change in the log is what its client sent under that number"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: dict[tuple[int, int], tuple[Any, ...]] = {}
+
+    @on("nuwa.command_sent")
+    def _asked(self, now_ns: int, fact: Any) -> None:
+        self._sent[fact.session, fact.sequence] = _change_of(fact)
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: Any) -> None:
+        if not fact.sequence:
+            return
+        self.evaluated += 1
+        found, sent = _change_of(fact), self._sent.get((fact.session, fact.sequence), "nothing")
+        if found != sent:
+            text = f"server {fact.server} applied {found} as number {fact.sequence} of session {fact.session}"
+            self.broken(now_ns, f"{text}, whose client sent {sent}")
+
+
+def _change_of(fact: Any) -> tuple[Any, ...]:
+    return fact.op, fact.path, fact.value, fact.version, fact.ephemeral, fact.sequential
+
+
 class StateIsTheLog(Invariant):
     """NW13: recovery."""
 

@@ -39,6 +39,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "ZG9": "a key must change within the run: add a load of kind key-rotation",
         "RN1": "the run must last check.converge longer than its last fault or upgrade",
         "OP1": "add an operation on a machine that runs no master",
+        "NW19": "give the nuwa-history load operations that write",
         "NW7": "add a load of kind nuwa-history",
         "NW9": "a session must end: add a load of kind lock with a short session",
         "NW9L": "a client must lose its session: add a load of kind lock with a session shorter than the faults",

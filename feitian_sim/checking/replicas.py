@@ -11,6 +11,7 @@ from feitian_sim.checking.file_contents import ReadsAreAsWritten
 from feitian_sim.checking.invariant import Invariant, on
 
 _PANGU = ("pangu",)
+_KNOWN = "has been known to be damaged"
 
 
 class ReplicasHoldThePromise(Invariant):
@@ -59,6 +60,7 @@ class DamageIsNotServed(Invariant):
 
     Bytes can be right by chance: those under a sector error, and those of a replica that its server has found damaged.
     A read of records or blocks checks its own part alone, so unnoticed damage of another part does not count.
+    A server must not report a replica as good either once it knows of the damage: the master would trim others for it.
     """
 
     id = "PG22"
@@ -80,7 +82,7 @@ class DamageIsNotServed(Invariant):
 
     @on("pangu.damage_noticed")
     def _noticed(self, now_ns: int, fact: Any) -> None:
-        self._barred.setdefault((fact.server, fact.chunk), (now_ns, "has been known to be damaged"))
+        self._barred[fact.server, fact.chunk] = now_ns, _KNOWN
 
     @on("pangu.replica_held")
     def _held(self, now_ns: int, fact: Any) -> None:
@@ -95,6 +97,13 @@ class DamageIsNotServed(Invariant):
     def _vanished(self, now_ns: int, fact: Any) -> None:
         for chunk in fact.chunks.split() if self._barred else ():
             self._barred.pop((fact.server, int(chunk)), None)
+
+    @on("pangu.report_made")
+    def _reported(self, now_ns: int, fact: Any) -> None:
+        for chunk in map(int, fact.chunks.split()) if self._barred else ():
+            since_ns, why = self._barred.get((fact.server, chunk), (0, ""))
+            if why == _KNOWN:
+                self.broken(now_ns, f"{fact.server} reports chunk {chunk} as good: the replica {why} since {since_ns} ns")
 
     @on("pangu.replica_served")
     def _served(self, now_ns: int, fact: Any) -> None:

@@ -22,12 +22,22 @@ from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.nuwa.commands import Change, Create, Delete, Multi, Put
 from feitian_sim.nuwa.config import NuwaConfig
-from feitian_sim.nuwa.facts import ContactMade, NoticeTold, Operation, SessionLost, SessionOpened, WatchFired, WatchSet
+from feitian_sim.nuwa.facts import (
+    CommandSent,
+    ContactMade,
+    NoticeTold,
+    Operation,
+    SessionLost,
+    SessionOpened,
+    WatchFired,
+    WatchSet,
+)
 from feitian_sim.nuwa.heartbeat_elision import HeartbeatElision
 from feitian_sim.nuwa.messages import Attach, Close, Fired, Open, Ping, Read, ReadKind, Reply, Servers, Write
 from feitian_sim.nuwa.ordered_delivery import OrderedDelivery
 from feitian_sim.nuwa.permissions import CLIENT_NEEDS
 from feitian_sim.nuwa.results import Answer, failed
+from feitian_sim.nuwa.trace import sent
 from feitian_sim.nuwa.watches import Watch, WatchProgress, What
 
 Done = Callable[[Answer], object]
@@ -432,6 +442,8 @@ class NuwaClient:
     def _change(self, op: str, path: str, change: Change, done: Done) -> None:
         self._sequence += 1
         message = Write(self.session, self._sequence, self._answered, change)
+        if self._sim.facts.wants(CommandSent):
+            self._sim.emit(sent(self.session, self._sequence, change))
         self._start(PendingOperation(message, op, path, self._sim.now, done))
 
     def _start(self, operation: PendingOperation) -> None:

@@ -101,6 +101,20 @@ class OfficeVacant(Fact):
     start_ns: int
 
 
+@fact("nuwa.command_sent", canonical=False, detail=True)
+class CommandSent(Fact):
+    """A client asks for a change; the fields are those of :class:`CommandApplied`."""
+
+    session: int
+    sequence: int
+    op: str
+    path: str
+    value: str
+    version: int
+    ephemeral: bool
+    sequential: bool
+
+
 @fact("nuwa.applied", canonical=False, detail=True)
 class CommandApplied(Fact):
     """A server has applied a command, with this answer.

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kernel import Simulation
 from feitian_sim.nuwa.commands import Change, Command, Create, Delete, EndSession, Multi, OpenSession, Put
-from feitian_sim.nuwa.facts import CommandApplied, NodeFounded, SessionFounded
+from feitian_sim.nuwa.facts import CommandApplied, CommandSent, NodeFounded, SessionFounded
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.state import NuwaState
 from feitian_sim.nuwa.tree import Tree
@@ -29,6 +29,11 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
         case _:
             raise TypeError(f"{type(command).__name__} is no command")
     return CommandApplied(server, slot, session, *said, answer.error, result)
+
+
+def sent(session: int, sequence: int, change: Change) -> CommandSent:
+    """The fact that a client asks for a change."""
+    return CommandSent(session, sequence, *_said(change))
 
 
 def _said(change: Change) -> tuple[str, str, str, int, bool, bool]:

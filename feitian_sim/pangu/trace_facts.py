@@ -191,6 +191,14 @@ class ReplicasVanished(Fact):
     chunks: str
 
 
+@fact("pangu.report_made", canonical=False, detail=True)
+class ReportMade(Fact):
+    """A chunk server has made a report for the master, which names its replicas of these chunks as good."""
+
+    server: str
+    chunks: str
+
+
 @fact("pangu.replica_served", canonical=False, detail=True)
 class ReplicaServed(Fact):
     """A chunk server hands out bytes that it has read at ``read_ns``, to a client or to another server.

@@ -31,6 +31,7 @@ _QUICK = (
     "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-03", "OD-06", "RD-03",
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
+    "OWN-329", "OWN-347",
 )  # fmt: skip
 _SEEDS = 40
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an

@@ -52,7 +52,7 @@ from feitian_sim.pangu.messages import (
 )
 from feitian_sim.pangu.permissions import BE_SERVER
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
-from feitian_sim.pangu.trace_facts import DamageNoticed, LeaseTaken, ScrubBegun
+from feitian_sim.pangu.trace_facts import DamageNoticed, LeaseTaken, ReportMade, ScrubBegun
 from feitian_sim.runtime.fencing import Fence
 from feitian_sim.runtime.heartbeats import Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -318,6 +318,8 @@ class ChunkServer:
         keeper = self.keeper
         server, changes = self._machine.index, len(keeper.store.changes)
         sizes = keeper.capacity_bytes, keeper.used_bytes
+        if self._sim.facts.wants(ReportMade):
+            self._sim.emit(ReportMade(self._machine.name, " ".join(map(str, chunks.tolist()))))
         return Holdings(server, first, *sizes, chunks, versions, lengths, gone, changes)
 
     def registered(self, reply: HoldingsRead) -> int:

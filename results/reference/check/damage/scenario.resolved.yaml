@@ -1,0 +1,342 @@
+name: check-damage
+question: Are damaged bytes ever handed out, or good replicas trimmed, while disks rot all the time and 
+  servers come back?
+description: 'For `feitian check`: the cell of `check/chunks.yaml` with six chunk servers. In every seed replicas
+  are damaged many times a second, and servers are declared dead and return, so that reads, clones and trims meet
+  damaged, stale and absent replicas. So much damage may destroy a chunk: only safety is judged.'
+seed: 1
+runs: 1
+duration: 5s
+warmup: 0s
+warmup_rule: given
+sample_every: 5s
+cluster:
+  racks: 6
+  machines_per_rack: 1
+  machine:
+    cores: 8
+    memory: 32GiB
+    disks: 1
+    disk: ssd-1tb
+    nic: 10Gbit/s
+    power:
+      watts: ibm-x3550-m3
+      off_watts: 0.0
+  network:
+    latency:
+      nic: 5us
+      rack: 10us
+      local: 2us
+      jitter: 2us
+    rate_delay: 0s
+    stall_timeout: 500ms
+    switch_watts:
+    - 184.0
+    - 195.0
+    kind: tree
+    oversubscription: 4.0
+  sharing:
+    classes: true
+    online: 8.0
+    normal: 4.0
+    background: 1.0
+    disk_piece: 1280KiB
+    card_piece: 64KiB
+  power:
+    racks_per_domain: 1
+  costs:
+    machine_usd: 6000.0
+    raw_tb_usd: 18.0
+    life_years: 5.0
+    kwh_usd: 0.08
+    power_usage_effectiveness: 1.5
+    moved_tb_usd: 0.0
+  clients:
+    machines: 4
+kuafu:
+  proxies: true
+  cpu_per_message: 20us
+  send_cpu: 5us
+  socket: 5us
+  window: 4MiB
+  inbox: 16MiB
+  quantum: 4KiB
+  bulk_above: 256KiB
+  largest: 64MiB
+  idle: 5m
+  guard_inline: 5us
+  retransmit: 20ms
+  retry:
+    attempts: 4
+    first: 100ms
+    growth: 2.0
+    longest: 1s
+  keepalive: 500ms
+zhongkui:
+  servers: 3
+  session: 6s
+  lifetime: 7d
+  renew_before: 1d
+  overlap: 14d
+  skew: 5s
+  verify_cpu: 120us
+  sign_cpu: 38us
+  check_cpu: 1us
+nuwa:
+  servers: 3
+  session: 800ms
+  elide: true
+  value_limit: 1MiB
+  request_deadline: 200ms
+  retry: 30ms
+  longest_retry: 150ms
+  read_cpu: 10us
+  write_cpu: 10us
+  log:
+    heartbeat: 60ms
+    election_timeout: 120ms
+    election_spread: 60ms
+    self_elect: true
+    lease: 120ms
+    clock_error: 5ms
+    retry: 300ms
+    batch_commands: 256
+    batch_bytes: 1MiB
+    window: 4
+    announce_after: 0s
+    catch_up_bytes: 4MiB
+    snapshot_every: 10000
+    elide: true
+    propose_cpu: 10us
+    send_cpu: 1us
+    accept_cpu: 5us
+    replay_cpu: 10us
+  orders: []
+pangu:
+  model: explicit
+  masters: 3
+  log:
+    heartbeat: 30ms
+    election_timeout: 120ms
+    election_spread: 60ms
+    self_elect: false
+    lease: 120ms
+    clock_error: 5ms
+    retry: 300ms
+    batch_commands: 256
+    batch_bytes: 1MiB
+    window: 4
+    announce_after: 1s
+    catch_up_bytes: 4MiB
+    snapshot_every: 10000
+    elide: true
+    propose_cpu: 10us
+    send_cpu: 1us
+    accept_cpu: 5us
+    replay_cpu: 10us
+  election:
+    session: 800ms
+    retry: 100ms
+    give_up: 5s
+  replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
+  chunk_size: 1MiB
+  placement: pangu
+  lease: 500ms
+  writer_lease: 2m
+  reclaim_after: 0s
+  heartbeat:
+    every: 100ms
+    timeout: 400ms
+    scan: 50ms
+    elide: true
+  report_every: 500ms
+  repair:
+    order: priority
+    per_server: 2
+    per_cluster_share: 0.4
+    rate: 160Mbit/s
+    dispatch_cost: 1ms
+    delay: 0s
+    source: least-busy
+    target: policy
+    spread: even
+    weight: 1.0
+    retry_after: 200ms
+    bundle: none
+  rebalance: none
+  drain:
+    bandwidth: 800Mbit/s
+    per_server: 2
+    per_cluster: 1000
+    retry_after: 30s
+    linger: 1m
+  dataset:
+    bytes: 8MiB
+    file_size: 2MiB
+  scrub:
+    every: 1s
+  hot:
+    copies: 2
+    window: 500ms
+    above: 3
+    idle: 500ms
+    weight: 8.0
+    rate: 800Mbit/s
+  log_file:
+    acknowledged_by: all
+    slow_after: 300ms
+  block_file:
+    slow_after: 1s
+    unflushed: 16MiB
+  request:
+    read_cost: 0s
+    write_cost: 0s
+  client:
+    call_deadline: 300ms
+    data_deadline: 500ms
+    operation_deadline: 5s
+    avoid: 400ms
+    remember_locations: 1m
+    backoff: 20ms
+    backoff_max: 200ms
+  snapshot_bytes_per_chunk: 64B
+load:
+- name: log
+  start: 0s
+  clients: 2
+  think: 100ms
+  ramp: 0s
+  stop: 4s
+  max_in_flight: 10000
+  class: normal
+  kind: append
+  record_size: 128KiB
+  files: 1
+  popularity:
+    kind: uniform
+- name: reads
+  start: 0s
+  clients: 1
+  think: 40ms
+  ramp: 0s
+  stop: 4s
+  max_in_flight: 10000
+  class: normal
+  kind: read
+  read_size: 256KiB
+  over: dataset
+  popularity:
+    kind: uniform
+- name: tail
+  start: 0s
+  clients: 1
+  think: 300ms
+  ramp: 0s
+  stop: 4s
+  max_in_flight: 10000
+  class: normal
+  kind: read
+  over: log
+  popularity:
+    kind: uniform
+- name: journal
+  start: 0s
+  kind: log-history
+  logs: 2
+  clients: 2
+  record_size: 4KiB
+  outstanding: 4
+  think: 300ms
+  keep: 600ms
+  stop: 4s
+- name: volumes
+  start: 0s
+  kind: block-history
+  clients: 1
+  files: 2
+  file_size: 32KiB
+  block_size: 4KiB
+  turns: 6
+  operations: 8
+  think: 70ms
+  leave: 0.0
+  away: 2m
+  stop: 4s
+faults:
+- every: 250ms
+  together: false
+  age: 0s
+  start: 0s
+  until: 3500ms
+  jitter: 0s
+  target:
+    role: pangu.chunkserver
+    mode: one
+  kind: disk-bitrot
+- every: 400ms
+  together: false
+  age: 0s
+  start: 0s
+  until: 3500ms
+  jitter: 0s
+  target:
+    role: pangu.chunkserver
+    mode: one
+  kind: disk-sector-error
+- every: 600ms
+  together: false
+  age: 0s
+  start: 0s
+  until: 3s
+  jitter: 0s
+  target:
+    role: pangu.chunkserver
+    mode: one
+  kind: disk-stale-read
+  duration: 500ms
+- every: 450ms
+  together: false
+  age: 0s
+  start: 0s
+  until: 2800ms
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: pangu.chunkserver
+    mode: one
+  restart_after: 700ms
+operations: []
+check:
+  invariants:
+  - PG2
+  - PG2F
+  - PG5
+  - PG6
+  - PG7
+  - PG8T
+  - PG10
+  - PG12
+  - PG14
+  - PG21
+  - PG22
+  - PG23
+  - G4
+  profile: swarm
+  faults_until: 3500ms
+  converge: 1s
+  budget:
+    servers_down: 1
+    disks_lost: 0
+    lost_instead: 0.0
+    replicas: 3
+  keep_faults: true
+  knobs: {}
+  sometimes: {}
+expect: []
+sweep: {}
+twin: false
+calibrated: []
