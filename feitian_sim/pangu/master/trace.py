@@ -135,10 +135,12 @@ def drops_ordered(
 ) -> Iterator[DropOrdered]:
     """An order to drop replicas as facts, for the sealed chunks that a file needs.
 
+    A server that was retired is left out: it may be switched off at any time, so its replicas count for nothing.
+
     ``cause``: the command whose answer has led to the order; None if there is none.
     """
     table, view = context.state.chunks, context.view
-    for chunk in chunks:
+    for chunk in () if context.state.roster.is_out(server) else chunks:
         if not table.knows(chunk) or not table.sealed[chunk]:
             continue
         is_coded = table.is_coded(chunk)
