@@ -36,6 +36,8 @@ from feitian_sim.kuafu.address import TcpAddress
 
 #: Attempts of epoch e begin above (e - 1) times this, so that no FuxiMaster must know how far the last one had counted.
 _ATTEMPTS = 1000
+#: An application master avoids at most one in so many machines. Source: own assumption; YARN allows a fifth.
+_AVOIDED_PART = 5
 
 
 class Applications:
@@ -266,6 +268,9 @@ class Applications:
         app.failures += 1
         if why == "launch-failed":
             app.avoid[place] = None
+            # The oldest is tried again, or a short trouble of all machines would stop the application for ever.
+            if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
+                del app.avoid[next(iter(app.avoid))]
         if app.failures >= context.config.application_master.attempts:
             self.end(app, False, f"its master ended {app.failures} times, the last time: {why}", 0)
         else:
