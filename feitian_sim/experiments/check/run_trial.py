@@ -101,6 +101,9 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
 
 def _place_of(error: BaseException) -> str:
     """An error with the line of this package where it was raised."""
+    # The error of a SimPy process is raised again, as a copy, by the event loop.
+    while type(error.__cause__) is type(error) and error.__cause__ is not None:
+        error = error.__cause__
     frames = [one for one in traceback.extract_tb(error.__traceback__) if "feitian_sim" in one.filename]
     where = frames[-1] if frames else traceback.extract_tb(error.__traceback__)[-1]
     file = where.filename[where.filename.rfind("feitian_sim") :]
