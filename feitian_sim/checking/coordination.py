@@ -207,6 +207,7 @@ class NoticeBeforeEffect(Invariant):
     def _told(self, now_ns: int, fact: Any) -> None:
         self._fired[fact.owner, fact.number] = None
         path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
+        self.evaluated += bool(path)
         if path and not any(since < slot <= fact.zxid for slot in self._tree.model.changes.get(path, ())):
             text = f"{fact.owner} was told that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
             self.broken(now_ns, text)

@@ -43,7 +43,7 @@ class NuwaCell:
         self._sim = sim = datacenter.sim
         self._kuafu = kuafu
         self._identities = identities
-        self._config = config
+        self.config = config
         addresses = {number: f"tcp://{machine.name}:{NUWA_PORT}" for number, machine in enumerate(machines)}
         self._datacenter = datacenter
         self.group = Group("nuwa", addresses, first_leader=0)
@@ -101,7 +101,7 @@ class NuwaCell:
             machine,
             number,
             self.group,
-            self._config,
+            self.config,
             is_newcomer=True,
         )
         self.group.admit(number, server.address)
@@ -112,7 +112,7 @@ class NuwaCell:
 
     def operator(self, endpoint: Endpoint) -> NuwaOperator:
         """The operator of Nuwa as a part of the process with this endpoint, whose credential must allow it."""
-        return NuwaOperator(endpoint, self.configured, self._config, self._configure)
+        return NuwaOperator(endpoint, self.configured, self.config, self._configure)
 
     def _configure(self, servers: Servers) -> None:
         self.configured = servers
@@ -163,7 +163,7 @@ class NuwaCell:
 
     def make(self, path: str, value: bytes = b"") -> None:
         """A file or directory that has been there since before time 0."""
-        session = self._session("the beginning", self._config.session)
+        session = self._session("the beginning", self.config.session)
         self._apply(Command(session, self._slot(), 0, Create(path, value), 0))
         del self._origin.sessions[session]
 
@@ -231,7 +231,7 @@ class NuwaCell:
             owner,
             endpoint,
             lambda: self.configured,
-            self._config,
+            self.config,
             self.signs,
             name,
             first=number if first is None else first,

@@ -6,7 +6,7 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
 
-from feitian_sim.kernel import Bandwidth, Duration, Ratio, StrictModel, written
+from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, StrictModel, written
 from feitian_sim.workloads.job_templates import Choice
 from feitian_sim.workloads.paced_config import Arrival, Load, PacedLoad
 from feitian_sim.workloads.traces import FORMATS
@@ -28,6 +28,11 @@ class FuxiJobsLoad(PacedLoad):
     )
     order: Literal["random", "in-turn"] = Field(
         default="random", description="Choice of the next job: random by weight, or in turn; default random."
+    )
+    time_limit: DurationDistribution | None = Field(
+        default=None,
+        description="The user stops a job that has not ended this long after it was accepted; it then counts as failed. "
+        "Default: no limit.",
     )
 
 

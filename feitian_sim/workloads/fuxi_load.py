@@ -55,13 +55,16 @@ class Submissions:
         self._kept: dict[str, int] = {}
         self._sim.final_probes.append(self._tell)
 
-    def submit(self, plan: JobPlan, group: str, ended: Ended) -> None:
-        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is refused."""
+    def submit(self, plan: JobPlan, group: str, ended: Ended, limit_ns: int | None = None) -> None:
+        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is refused.
+
+        ``limit_ns``: the job is stopped if it has not ended this long after it was accepted.
+        """
         client = self._client(plan.user)
         self._count += 1
         self._asked[plan.name] = self._sim.now
         size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
-        taken = partial(self._taken, client, plan.name, ended)
+        taken = partial(self._taken, client, plan.name, ended, limit_ns)
         client.submit(plan.name, "job", plan, taken, group=group, size_bytes=size_bytes)
 
     def _client(self, user: str) -> JobClient:
@@ -71,7 +74,7 @@ class Submissions:
             clients = self._clients[user] = [self.cell.client(machine, user) for machine in places]
         return clients[self._count % len(clients)]
 
-    def _taken(self, client: JobClient, app: str, ended: Ended, answer: object) -> None:
+    def _taken(self, client: JobClient, app: str, ended: Ended, limit_ns: int | None, answer: object) -> None:
         since_ns = self._asked.pop(app)
         if not isinstance(answer, Submitted):
             self.refused += 1
@@ -80,6 +83,12 @@ class Submissions:
             return
         self._kept[app] = since_ns
         client.end_of(app, partial(self._ended, app, ended))
+        if limit_ns is not None:
+            self._sim.call_later(limit_ns, self._stop, client, app)
+
+    def _stop(self, client: JobClient, app: str) -> None:
+        if app in self._kept:
+            client.stop(app, lambda _: None)
 
     def _ended(self, app: str, ended: Ended, status: object) -> None:
         del self._kept[app]
@@ -145,6 +154,7 @@ class FuxiJobs:
         self._largest = list(dict.fromkeys(capacities))
         self._dimensions = cell.config.resources.dimensions
         self._choice = context.stream(self.name, "jobs", "choice")
+        self._limits = context.stream(self.name, "jobs", "time-limit")
         total = sum(choice.weight for choice in config.jobs)
         self._bounds = [sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))]
         self._number = 0
@@ -194,7 +204,8 @@ class FuxiJobs:
             draw = self._choice.uniform()
             place = next((at for at, bound in enumerate(self._bounds) if draw < bound), len(self._bounds) - 1)
         job = self._makers[place](number, "time")
-        self._submissions.submit(self._plan(job), job.group, ended)
+        limit = self.config.time_limit
+        self._submissions.submit(self._plan(job), job.group, ended, None if limit is None else limit.sample(self._limits))
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

@@ -27,6 +27,10 @@ class JobClient(Protocol):
         """Submit an application; ``done`` gets Submitted, or the reason why it was refused."""
         ...
 
+    def stop(self, app: str, done: Callable[[Any], object]) -> None:
+        """Stop an application."""
+        ...
+
     def end_of(self, app: str, done: Callable[[Any], object]) -> None:
         """Wait for an application's end; ``done`` then gets its Status."""
         ...

@@ -5,10 +5,11 @@ question: Do files and directories stay what their clients have made of them, by
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`. Four clients write, cut, rename, delete and bring back the same few files,
   open them to write to them alone, and make and remove their directories. Others append to logs of which snapshots are made,
-  and which are cut under them. Reads are hedged.
+  and which are cut under them. Reads are hedged, and chunks that are read often get temporary copies.
 pangu:
   reclaim_after: 60s
   client: {hedge: 50%}
+  hot: {copies: 2, above: 2, window: 500ms, idle: 700ms}
 load:
   - kind: mix
     name: log
@@ -30,4 +31,5 @@ load:
     ratios: &all
       {create: 1, write: 5, rename: 2, delete: 3, undelete: 2, snapshot: 3, truncate: 3, size: 2, read: 2, list: 2, exists: 0,
        open: 2, close: 2, make_directory: 1, remove_directory: 2}
+  - {kind: wrong-requests, name: wrong, service: pangu, requests: 10, think: 150ms}
   - {kind: file-history, name: after, clients: 1, operations: 8, files: 2, think: 50ms, start: 7s, ratios: *all}

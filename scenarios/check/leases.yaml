@@ -25,7 +25,7 @@ load:
     files: 1
     think: 12ms
     ratios: {put: 0, cas: 0, create: 0, delete: 0, fresh: 1, get: 0, stat: 0, watch: 0, ephemeral: 0}
-  - {kind: nuwa-history, name: after, clients: 1, operations: 2, files: 1, think: 50ms, start: 5600ms}
+  - {kind: nuwa-history, name: after, clients: 1, operations: 5, files: 1, think: 50ms, start: 5600ms, ratios: {watch: 8, create: 4}}
 check:
   profile: duels
   faults_until: 1500ms

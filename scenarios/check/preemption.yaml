@@ -17,10 +17,23 @@ load:
           kind: dag
           name: low
           group: green
-          tasks: {work: {instances: 8, time: {kind: exponential, mean: 250ms}, resources: {cpu: 1, memory: 1GB}}}
+          tasks: {work: {instances: 8, time: {kind: uniform, low: 20ms, high: 480ms}, resources: {cpu: 1, memory: 1GB}}}
       - job: {<<: *job, name: middle, priority: 2}
       - job: {<<: *job, name: high, priority: 5}
       - job: {<<: *job, name: wide, group: blue}
+  - kind: fuxi-jobs
+    name: batches  # workers get many instances at once, which must be recalled when they are preempted
+    clients: 1
+    limit: 1
+    jobs:
+      - job: {<<: *job, name: many, tasks: {work: {instances: 900, time: 10ms, resources: {cpu: 1, memory: 1GB}}}}
+  - kind: fuxi-jobs
+    name: stopped
+    arrival: {kind: constant, rate: 2/s}
+    limit: 3
+    time_limit: {kind: uniform, low: 1ms, high: 1s}
+    jobs:
+      - job: {<<: *job, name: endless, priority: 3, tasks: {work: {instances: 2, time: 1h, resources: {cpu: 1, memory: 1GB}}}}
   - kind: fuxi-jobs
     name: after
     clients: 1
@@ -32,4 +45,6 @@ load:
           name: late
           group: green
           tasks: {work: {instances: 4, time: 120ms, resources: {cpu: 1, memory: 1GB}}}
-check: {invariants: [FX1, FX2, FX3, FX5, FX6, FX8, FX8s, FX9, FX12, G4, NW1, NW8]}
+check:
+  invariants: [FX1, FX2, FX3, FX5, FX6, FX8, FX8s, FX9, FX11, FX12, G4, NW1, NW8]
+  sometimes: {batches: 0.3}

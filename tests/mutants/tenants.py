@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from feitian_sim.nuwa.state import NuwaState
+from feitian_sim.pangu.master.file_requests import FileRequests
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.master.requests import InstanceRequests
 from feitian_sim.services.odps.queries import Queries
@@ -113,5 +115,21 @@ MUTANTS: tuple[Mutant, ...] = (
         ("RD5", "RG2", "TN3"),
         "databases",
         edit(Member.resume, "self.run(self._begin_anew())", "pass"),
+    ),
+    _m(
+        420,
+        "Nuwa makes the changes of a multi one by one, until one fails",
+        "generic",
+        ("TN2", "NW8", "NW13"),
+        "locks",
+        edit(NuwaState._change, "trial._one(one, trial.sessions[session.number],", "self._one(one, session,"),
+    ),
+    _m(
+        421,
+        "a sealed log can be cut",
+        "generic",
+        ("TN1", "PG8T"),
+        "files",
+        edit(FileRequests.truncate, "self.check_writer(request.path, request.client, now_ns)", "pass"),
     ),
 )

@@ -14,7 +14,7 @@ class WrongRequestsLoad(Load):
     """A tenant sends requests that a service must refuse, and looks whether they have left an effect."""
 
     kind: Literal["wrong-requests"]
-    service: Literal["ots", "oss", "ecs", "rds", "odps", "ace"] = Field(
+    service: Literal["nuwa", "pangu", "ots", "oss", "ecs", "rds", "odps", "ace"] = Field(
         description="The service that is asked. Of rds the first table of the first database that has tables is used, of "
         "ace the first application without releases."
     )

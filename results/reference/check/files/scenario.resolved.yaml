@@ -3,7 +3,8 @@ question: Do files and directories stay what their clients have made of them, by
   and servers fail?
 description: 'For `feitian check`: the cell of `check/chunks.yaml`. Four clients write, cut, rename, delete and
   bring back the same few files, open them to write to them alone, and make and remove their directories. Others
-  append to logs of which snapshots are made, and which are cut under them. Reads are hedged.'
+  append to logs of which snapshots are made, and which are cut under them. Reads are hedged, and chunks that are
+  read often get temporary copies.'
 seed: 1
 runs: 1
 duration: 11s
@@ -111,7 +112,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -137,6 +140,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -173,6 +180,13 @@ pangu:
     file_size: 2MiB
   scrub:
     every: 1500ms
+  hot:
+    copies: 2
+    window: 500ms
+    above: 2
+    idle: 700ms
+    weight: 8.0
+    rate: 800Mbit/s
   log_file:
     acknowledged_by: all
     slow_after: 300ms
@@ -254,6 +268,12 @@ load:
     remove_directory: 2.0
   directories: 2
   file_size: 256KiB
+- name: wrong
+  start: 0s
+  kind: wrong-requests
+  service: pangu
+  requests: 10
+  think: 150ms
 - name: after
   start: 7s
   clients: 1
@@ -289,7 +309,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

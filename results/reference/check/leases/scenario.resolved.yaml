@@ -110,6 +110,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 load:
 - name: ops
   start: 0s
@@ -152,7 +153,7 @@ load:
 - name: after
   start: 5600ms
   clients: 1
-  operations: 2
+  operations: 5
   until_answered: false
   files: 1
   think: 50ms
@@ -160,12 +161,12 @@ load:
   ratios:
     put: 4.0
     cas: 1.0
-    create: 2.0
+    create: 4.0
     delete: 0.5
     fresh: 3.0
     get: 1.0
     stat: 0.5
-    watch: 0.5
+    watch: 8.0
     ephemeral: 0.5
   opens_late: false
 faults: []
@@ -177,7 +178,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs:
     nuwa.log.snapshot_every:
     - 4

@@ -62,7 +62,7 @@ kuafu:
   inbox: 16MiB
   quantum: 4KiB
   bulk_above: 256KiB
-  largest: 64MiB
+  largest: 1MiB
   idle: 5m
   guard_inline: 5us
   retransmit: 20ms
@@ -86,7 +86,7 @@ nuwa:
   servers: 3
   session: 800ms
   elide: true
-  value_limit: 1MiB
+  value_limit: 1KiB
   request_deadline: 250ms
   retry: 20ms
   longest_retry: 200ms
@@ -111,6 +111,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 load:
 - name: locks
   start: 0s
@@ -126,6 +127,31 @@ load:
   pause_for: 400ms
   session: 250ms
   stop: 1200ms
+- name: wrong
+  start: 0s
+  kind: wrong-requests
+  service: nuwa
+  requests: 8
+  think: 100ms
+- name: watchers
+  start: 0s
+  clients: 2
+  operations: 5
+  until_answered: false
+  files: 1
+  think: 100ms
+  kind: nuwa-history
+  ratios:
+    put: 4.0
+    cas: 1.0
+    create: 4.0
+    delete: 0.5
+    fresh: 3.0
+    get: 1.0
+    stat: 0.5
+    watch: 8.0
+    ephemeral: 0.5
+  opens_late: false
 - name: after
   start: 2600ms
   clients: 2
@@ -154,7 +180,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.2
     replicas: 3
+  keep_faults: false
   knobs:
     nuwa.log.snapshot_every:
     - 4

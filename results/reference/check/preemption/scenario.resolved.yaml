@@ -257,8 +257,9 @@ load:
           after: {}
           input: null
           time:
-            kind: exponential
-            mean: 250ms
+            kind: uniform
+            low: 20ms
+            high: 480ms
           times: []
           rate: null
           sort: null
@@ -296,8 +297,9 @@ load:
           after: {}
           input: null
           time:
-            kind: exponential
-            mean: 250ms
+            kind: uniform
+            low: 20ms
+            high: 480ms
           times: []
           rate: null
           sort: null
@@ -335,8 +337,9 @@ load:
           after: {}
           input: null
           time:
-            kind: exponential
-            mean: 250ms
+            kind: uniform
+            low: 20ms
+            high: 480ms
           times: []
           rate: null
           sort: null
@@ -374,8 +377,9 @@ load:
           after: {}
           input: null
           time:
-            kind: exponential
-            mean: 250ms
+            kind: uniform
+            low: 20ms
+            high: 480ms
           times: []
           rate: null
           sort: null
@@ -394,6 +398,104 @@ load:
           priority: null
           program: null
   order: in-turn
+- name: batches
+  start: 0s
+  clients: 1
+  ramp: 0s
+  limit: 1
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: many
+      user: user
+      group: green
+      priority: 0
+      tasks:
+        work:
+          instances: 900
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 10ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
+- name: stopped
+  start: 0s
+  arrival:
+    kind: constant
+    rate: 2.0/s
+  ramp: 0s
+  limit: 3
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: endless
+      user: user
+      group: green
+      priority: 3
+      tasks:
+        work:
+          instances: 2
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 1h
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
+  time_limit:
+    kind: uniform
+    low: 1ms
+    high: 1s
 - name: after
   start: 4s
   clients: 1
@@ -452,6 +554,7 @@ check:
   - FX8
   - FX8s
   - FX9
+  - FX11
   - FX12
   - G4
   - NW1
@@ -466,7 +569,8 @@ check:
     replicas: 3
   keep_faults: false
   knobs: {}
-  sometimes: {}
+  sometimes:
+    batches: 0.3
 expect: []
 sweep: {}
 twin: false
