@@ -86,7 +86,7 @@ class _Drops(Invariant):
         self._condemned.setdefault((order.server, order.chunk), {})[order.epoch] = None
         if order.is_coded != self._of_pieces or order.server not in disks.good.split():
             return
-        if order.is_new and order.listed != order.server:
+        if order.is_new and order.server not in order.listed.split():
             # The master never relied on this copy.
             return
         self.evaluated += 1

@@ -122,7 +122,10 @@ class MasterContext:
         """A clone has ended (``reply`` is None without an answer) and gave no replica that counts.
 
         A copy that was made all the same is dropped. If only the answer was lost, the copy may exist and is an orphan.
+        Neither holds for a server that has meanwhile reported a replica that counts.
         """
+        if self.state.chunks.knows(chunk) and server in self.locations.servers(chunk):
+            return []
         if isinstance(reply, Cloned):
             return [self.drop(server, (chunk,))]
         if reply is None:

@@ -404,7 +404,7 @@ class Master:
         context = self.context
         if context.locations.copies(clone.chunk) >= context.wanted(clone.chunk):
             # A server came back with its own replica meanwhile.
-            return [context.drop(clone.target, (clone.chunk,))]
+            return context.clone_without_use(clone.target, clone.chunk, reply, now_ns)
         effects = self._replicas.restored(clone.chunk, clone.target, now_ns)
         context.view.used_bytes[clone.target] += reply.length_bytes
         self._notice_short(clone.chunk, now_ns)
