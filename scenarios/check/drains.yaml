@@ -101,6 +101,12 @@ load:
           tasks:
             work: {instances: 6, time: 2s, resources: {cpu: 1, memory: 1GB}}
             sum: {instances: 1, time: 100ms, after: {work: {pattern: none}}, resources: {cpu: 0.5, memory: 1GB}}
+  - kind: fuxi-jobs
+    name: batches  # workers get many instances at once, which a drain must recall
+    clients: 1
+    limit: 1
+    jobs:
+      - job: {kind: dag, name: many, tasks: {work: {instances: 300, time: 400ms, resources: {cpu: 0.5, memory: 1GB}}}}
   - {kind: key-rotation, name: keys, start: 2s, every: 2s, stop: 5s}
 
 check:
@@ -109,3 +115,4 @@ check:
   faults_until: 6s
   converge: 12s
   budget: {servers_down: 1}
+  sometimes: {batches: 0.3}

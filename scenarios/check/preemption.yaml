@@ -5,6 +5,8 @@ question: Does the least urgent always go first when there is not enough for all
 description: >-
   For `feitian check`: half of the machines of `check/fuxi.yaml`, and more jobs than fit on them, of two quota groups and of
   several priorities, so that somebody is told to go all the time.
+duration: 14s
+sample_every: 14s
 cluster: {machines_per_rack: 1}
 load:
   - kind: fuxi-jobs

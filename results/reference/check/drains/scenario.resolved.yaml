@@ -547,6 +547,52 @@ load:
           priority: null
           program: null
   order: random
+- name: batches
+  start: 0s
+  clients: 1
+  ramp: 0s
+  limit: 1
+  max_in_flight: 10000
+  kind: fuxi-jobs
+  jobs:
+  - weight: 1.0
+    job:
+      kind: dag
+      name: many
+      user: user
+      group: ''
+      priority: 0
+      tasks:
+        work:
+          instances: 300
+          resources:
+            cpu: 0.5
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after: {}
+          input: null
+          time: 400ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+  order: random
 - name: keys
   start: 2s
   kind: key-rotation
@@ -595,7 +641,8 @@ check:
     replicas: 3
   keep_faults: true
   knobs: {}
-  sometimes: {}
+  sometimes:
+    batches: 0.3
 expect: []
 sweep: {}
 twin: false

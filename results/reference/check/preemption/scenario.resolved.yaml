@@ -4,10 +4,10 @@ description: 'For `feitian check`: half of the machines of `check/fuxi.yaml`, an
   two quota groups and of several priorities, so that somebody is told to go all the time.'
 seed: 1
 runs: 1
-duration: 9500ms
+duration: 14s
 warmup: 0s
 warmup_rule: given
-sample_every: 9500ms
+sample_every: 14s
 cluster:
   racks: 4
   machines_per_rack: 1
