@@ -7,7 +7,7 @@ from feitian_sim.faults.fault_sampler import FaultSampler, Line
 CHUNK_SERVERS = "pangu.chunkserver"
 TUBOS = "fuxi.tubo"
 #: Roles of the processes that a Tubo watches.
-_WATCHED = ("fuxi.worker", "fuxi.worker", "fuxi.jobmaster")
+_WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
 def absence(draw: FaultSampler) -> list[Line]:
@@ -19,7 +19,7 @@ def absence(draw: FaultSampler) -> list[Line]:
 
 
 def unwatched(draw: FaultSampler) -> list[Line]:
-    """Processes die on a machine while nobody listens: its Tubo is down, with other Tubos, or the machine is cut off.
+    """Processes die while nobody listens: the Tubos of their machines are down, or their machine is cut off.
 
     Orders to start and to stop workers are repeated until a Tubo is back, and then arrive in any order.
     """
@@ -27,8 +27,10 @@ def unwatched(draw: FaultSampler) -> list[Line]:
     machines = [one for one in tubos if draw.chance(share)] or [draw.of(tubos)]
     machine, when = draw.of(machines), draw.when(5 * draw.targets.patience_ms, 3 * draw.targets.patience_ms, hasty=False)
     at_us, lasts_us = (int(when[key].removesuffix("us")) for key in ("at", "duration"))
-    death = _kill(f"{at_us + lasts_us // 20}us", f"{lasts_us // 4}us", {"role": draw.of(_WATCHED), "machine": machine})
-    if draw.chance(0.4):
+    is_cut_off = draw.chance(0.3)
+    dying = {"role": draw.of(_WATCHED), "machine": [machine] if is_cut_off else machines, "mode": "percent", "value": 50}
+    death = _kill(f"{at_us + lasts_us // 20}us", f"{lasts_us // 4}us", dying)
+    if is_cut_off:
         return [{"kind": "link-loss", **when, "target": {"machine": machine}}, death]
     return [_kill(when["at"], when["duration"], {"role": TUBOS, "machine": machines, "mode": "all"}), death]
 

@@ -5,19 +5,23 @@ question: Does a worker stay away when it is stopped before it has started, and 
 description: >-
   For `feitian check`: the cell of `check/fuxi.yaml` with fewer cores. Twice, a job takes the whole idle cell, and an urgent
   job takes it away a moment later, while most of the Tubos are down. So workers are stopped while they start, or before
-  their Tubo has heard of them. Before that, workers die in a rack that is cut off, and no backup instances hide it.
-duration: 7s
-sample_every: 7s
+  their Tubo has heard of them. At last, workers die in a rack that is cut off and under a dead Tubo, and no backup
+  instances hide it.
+duration: 8s
+sample_every: 8s
 cluster: {machine: {cores: 2}}
 fuxi:
   schedule: {adjust_every: 100ms}
   jobs: {backup: {enabled: false}}
 load:
   - kind: fuxi-jobs
-    name: first
+    name: last
+    start: 2800ms
     clients: 1
     limit: 1
-    jobs: [{job: {kind: dag, name: first, tasks: {work: {instances: 14, time: 200ms, resources: {cpu: 1, memory: 1GB}}}}}]
+    jobs:
+      # Nobody outranks it: a preemption would replace a dead worker, and hide it too.
+      - job: {kind: dag, name: last, priority: 9, tasks: {work: {instances: 14, time: 200ms, resources: {cpu: 1, memory: 1GB}}}}
   - kind: fuxi-jobs
     name: wide
     arrival: {kind: constant, rate: 1/s}
@@ -44,16 +48,19 @@ load:
             plan: {instances: 1, time: 130ms, resources: *unit}
             work: *work
 faults:
-  - {kind: switch-loss, at: 300ms, duration: 400ms, target: {rack: r3}}
-  - {kind: process-kill, at: 650ms, restart_after: 5ms, target: {role: kuafu.proxy, machine: r3/m0}}
-  - {kind: process-kill, at: 310ms, restart_after: 50ms, target: {role: fuxi.worker, machine: r3/m0}}
+  # These come last, since a later fail-over would ask all machines for their workers.
+  - {kind: switch-loss, at: 3s, duration: 400ms, target: {rack: r3}}
+  - {kind: process-kill, at: 3350ms, restart_after: 5ms, target: {role: kuafu.proxy, machine: r3/m0}}
+  - {kind: process-kill, at: 3s, restart_after: 100ms, target: {role: fuxi.tubo, machine: r2/m0}}
+  - {kind: process-kill, at: 3010ms, restart_after: 50ms, target: {role: fuxi.worker, machine: [r2/m0, r3/m0], mode: all}}
   # Each falls between the start of the JobMasters and the end of the first plan.
   - &outage
     kind: process-kill
-    at: 1130ms
+    at: 1230ms
     restart_after: {kind: uniform, low: 200ms, high: 300ms}
     target: {role: fuxi.tubo, mode: percent, value: 75}
   - {<<: *outage, at: 2130ms}
 check:
   keep_faults: true
+  faults_until: 3400ms
   converge: 4s

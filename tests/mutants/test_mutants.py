@@ -38,11 +38,11 @@ _SEEDS = 40
 #: entry that has gone out of date costs time and nothing else.
 _FOUND_BY = {
     "NW-13": 3, "NW-15": 7, "OWN-07": 3, "OWN-08": 2, "OWN-17": 7, "NW-17": 3, "NW-18": 22, "NW-19": 3, "OWN-11": 16,
-    "OWN-12": 4, "OWN-14": 3, "OWN-18": 3, "OWN-28": 3, "OWN-21": 2, "OWN-24": 3, "OWN-80": 1, "OWN-89": 1,
-    "OWN-94": 1, "OWN-133": 25, "OWN-140": 3, "OWN-143": 11, "OWN-47": 8, "OWN-92": 7, "OWN-68": 1, "OWN-69": 1,
+    "OWN-12": 4, "OWN-14": 3, "OWN-18": 3, "OWN-28": 3, "OWN-21": 11, "OWN-24": 3, "OWN-80": 1, "OWN-89": 1,
+    "OWN-94": 1, "OWN-133": 25, "OWN-140": 3, "OWN-47": 8, "OWN-92": 7, "OWN-68": 1, "OWN-69": 1,
     "OWN-71": 1, "OWN-120": 7, "OWN-121": 1, "OWN-224": 13, "OWN-227": 4, "OWN-210": 4, "RD-03": 4, "OD-03": 1,
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
-    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 3, "OWN-363": 2,
+    "EC-01": 2, "OWN-19": 3, "OWN-81": 25, "NW-10": 1, "OWN-361": 2, "OWN-362": 1, "OWN-363": 2,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")

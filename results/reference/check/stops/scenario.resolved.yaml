@@ -3,14 +3,14 @@ question: Does a worker stay away when it is stopped before it has started, and 
   heard at last?
 description: 'For `feitian check`: the cell of `check/fuxi.yaml` with fewer cores. Twice, a job takes the whole
   idle cell, and an urgent job takes it away a moment later, while most of the Tubos are down. So workers are stopped
-  while they start, or before their Tubo has heard of them. Before that, workers die in a rack that is cut off,
-  and no backup instances hide it.'
+  while they start, or before their Tubo has heard of them. At last, workers die in a rack that is cut off and under
+  a dead Tubo, and no backup instances hide it.'
 seed: 1
 runs: 1
-duration: 7s
+duration: 8s
 warmup: 0s
 warmup_rule: given
-sample_every: 7s
+sample_every: 8s
 cluster:
   racks: 4
   machines_per_rack: 2
@@ -230,8 +230,8 @@ fuxi:
     share: 0.25
     back_after: 1s
 load:
-- name: first
-  start: 0s
+- name: last
+  start: 2800ms
   clients: 1
   ramp: 0s
   limit: 1
@@ -241,10 +241,10 @@ load:
   - weight: 1.0
     job:
       kind: dag
-      name: first
+      name: last
       user: user
       group: ''
-      priority: 0
+      priority: 9
       tasks:
         work:
           instances: 14
@@ -437,7 +437,7 @@ load:
           program: null
   order: random
 faults:
-- at: 300ms
+- at: 3s
   together: false
   age: 0s
   start: 0s
@@ -446,7 +446,7 @@ faults:
   target:
     rack: r3
   duration: 400ms
-- at: 650ms
+- at: 3350ms
   together: false
   age: 0s
   start: 0s
@@ -456,7 +456,17 @@ faults:
     role: kuafu.proxy
     machine: r3/m0
   restart_after: 5ms
-- at: 310ms
+- at: 3s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: fuxi.tubo
+    machine: r2/m0
+  restart_after: 100ms
+- at: 3010ms
   together: false
   age: 0s
   start: 0s
@@ -464,9 +474,12 @@ faults:
   kind: process-kill
   target:
     role: fuxi.worker
-    machine: r3/m0
+    machine:
+    - r2/m0
+    - r3/m0
+    mode: all
   restart_after: 50ms
-- at: 1130ms
+- at: 1230ms
   together: false
   age: 0s
   start: 0s
@@ -497,7 +510,7 @@ faults:
 operations: []
 check:
   profile: swarm
-  faults_until: 2500ms
+  faults_until: 3400ms
   converge: 4s
   budget:
     servers_down: 1
