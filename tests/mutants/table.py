@@ -31,6 +31,7 @@ from tests.mutants import (
     reads,
     replicas,
     rights,
+    stalls,
     stripes,
     tables,
     tenants,
@@ -71,6 +72,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *replicas.MUTANTS,
     *races.MUTANTS,
     *tenants.MUTANTS,
+    *stalls.MUTANTS,
 )
 
 #: Rows of the catalogue that are not planted here, and why.
@@ -105,6 +107,7 @@ JUSTIFIED: dict[str, str] = {
     "PG2": "PG22 judges the same bytes at the server, before they reach the client; this one also sees damage on the way",
     "PG19": "PG21 sees a piece that was decoded wrongly when it is stored; this one alone judges the contents of parities",
     "ZG2": "ZG6 judges the same call at the server, before the attacker has its answer; this one needs no model of rights",
+    "PG3c": "of a repair that stalls (OWN-312) PG3 tells first wherever the server has crashed; this one where it is only cut off",
     "core": "finds nothing by itself: it says which machines are healthy, and what runs on them",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",
 }  # fmt: skip

@@ -30,6 +30,7 @@ _QUICK = (
     "OWN-260", "OWN-261", "OWN-262", "DY-01", "OWN-265", "OWN-266", "OWN-267", "OWN-268", "OWN-270",
     "OWN-271", "OWN-272", "OWN-273", "AC-02", "AC-05", "OD-02", "OD-03", "OD-06", "RD-03",
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
+    "OWN-305", "OWN-320", "OWN-321", "OWN-327",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
     "OWN-329", "OWN-347",
 )  # fmt: skip
@@ -43,6 +44,7 @@ _FOUND_BY = {
     "OWN-71": 1, "OWN-120": 7, "OWN-121": 1, "OWN-224": 13, "OWN-227": 4, "OWN-210": 4, "RD-03": 4, "OD-03": 1,
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
     "EC-01": 2, "OWN-19": 3, "OWN-81": 25, "NW-10": 1, "OWN-361": 2, "OWN-362": 1, "OWN-363": 2,
+    "OWN-305": 1, "OWN-321": 2, "OWN-327": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")

@@ -1,0 +1,81 @@
+"""Promises are broken by what stays open for the bound, and by nothing else; shown with the partitions of a service."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.promises import Core
+from feitian_sim.checking.services import PartitionsAreServed
+from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionUnloaded, ServiceLease, ServiceWanted
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.status_facts import Inspected, RoleStatus
+
+_NUWA = "r0/m0 r1/m0 r2/m0"
+
+
+class _Service:
+    """A service of two partitions with a worker each. The core is healed at 2 s, and the bound is 4 s."""
+
+    def __init__(self, core: str = _NUWA) -> None:
+        config = CheckConfig.model_validate({"converge": "4s", "liveness": {"after": "2s", "core": core.split()}})
+        self._core = Core(config, Recoverable())
+        self.invariant = PartitionsAreServed(self._core)
+        self.tell(0, ServiceWanted("kv", 1, 2, has_partitions=True))
+        for number in (1, 2):
+            self.load(0, number)
+
+    def tell(self, time_s: int, fact: Any) -> None:
+        for one in (self._core, self.invariant):
+            if fact.kind in one.hears():
+                one.hears()[fact.kind](time_s * SECOND, fact)
+
+    def load(self, time_s: int, number: int) -> None:
+        low, high = ("", "80") if number == 1 else ("80", "")
+        self.tell(time_s, ServiceLease("kv", number, "r0/m0", 100 * SECOND))
+        self.tell(time_s, PartitionLoaded("kv", number, low, high, number, "r0/m0", number, 0))
+
+    def unload(self, time_s: int, number: int) -> None:
+        self.tell(time_s, PartitionUnloaded("kv", number, number, "r0/m0", number, "moved", 0))
+
+    def inspect(self, *times_s: int) -> None:
+        for time_s in times_s:
+            self.tell(time_s, RoleStatus("nuwa.server", _NUWA, _NUWA, _NUWA, _NUWA, True, "r0/m0", True))
+            self.tell(time_s, Inspected(20 * SECOND))
+
+
+def test_keys_without_a_worker_for_the_bound_are_a_violation():
+    service = _Service()
+    service.unload(1, 2)
+    service.inspect(2, 3, 4, 5)
+    assert not service.invariant.settled(5 * SECOND)
+    with pytest.raises(InvariantViolated, match="keys from 80 on"):
+        service.inspect(6)
+
+
+def test_a_worker_whose_lease_has_expired_serves_nothing():
+    service = _Service()
+    service.tell(1, ServiceLease("kv", 1, "r0/m0", SECOND))
+    with pytest.raises(InvariantViolated, match="keys from the first on"):
+        service.inspect(2, 6)
+
+
+def test_partitions_that_move_in_turn_are_no_violation():
+    service = _Service()
+    for time_s in range(2, 12):
+        service.unload(time_s, 1 + time_s % 2)
+        service.inspect(time_s)
+        service.load(time_s, 1 + time_s % 2)
+    service.inspect(12)
+    assert service.invariant.settled(12 * SECOND)
+
+
+def test_nothing_is_promised_without_a_majority_in_the_core():
+    service = _Service(core="r0/m0")
+    service.unload(1, 2)
+    service.inspect(2, 6, 10)
+    assert not service.invariant.evaluated
