@@ -26,6 +26,9 @@ from tests.mutants import (
     pages,
     partitions,
     ports,
+    published_clusters,
+    published_coordination,
+    published_services,
     queries,
     races,
     reads,
@@ -38,6 +41,13 @@ from tests.mutants import (
     transport,
 )
 from tests.mutants.mutant import Mutant
+
+#: Bugs from published reports of other systems, planted before anybody looked whether the checks find them.
+PUBLISHED: tuple[Mutant, ...] = (
+    *published_coordination.MUTANTS,
+    *published_clusters.MUTANTS,
+    *published_services.MUTANTS,
+)
 
 MUTANTS: tuple[Mutant, ...] = (
     *consensus.MUTANTS,
@@ -73,6 +83,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *races.MUTANTS,
     *tenants.MUTANTS,
     *stalls.MUTANTS,
+    *PUBLISHED,
 )
 
 #: Rows of the catalogue that are not planted here, and why.
