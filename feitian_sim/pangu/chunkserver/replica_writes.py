@@ -99,8 +99,10 @@ class ReplicaWrites:
 
     def apply(self, request: Apply, done: Callable[[int | None], object]) -> None:
         """Sync the received bytes and add them; ``done`` gets the new length, or None when that fails."""
+        if self._replicas.length_for_write(request.chunk, request.version) != request.offset_bytes:
+            self.abort(request.chunk)
         room = self._rooms.pop(request.chunk, None)
-        if room is None or self._replicas.length_for_write(request.chunk, request.version) != request.offset_bytes:
+        if room is None:
             done(None)
             return
         room.timer.cancel()
