@@ -24,6 +24,7 @@ from feitian_sim.checking.consensus import (
     AcknowledgedIsDurable,
     Agreement,
     AppliedPrefix,
+    LogsSurviveRestarts,
     MembersChangeByOne,
     NothingBelowAPromise,
     OneLeaderPerBallot,
@@ -44,12 +45,14 @@ from feitian_sim.checking.coordination import (
 from feitian_sim.checking.databases import (
     CommitsAreKept,
     DatabasesAreServedAgain,
+    LogsMatch,
     MoneyIsConserved,
     OnePrimaryCommits,
     SerializableBank,
 )
 from feitian_sim.checking.deployment import RolloutsEnd, VersionsAreInstalled, deployment_invariants
 from feitian_sim.checking.determinism_guard import PortsOnly
+from feitian_sim.checking.disk_space import ReservedSpaceComesBack
 from feitian_sim.checking.drains import DisabledMachinesReturn, OperationsEnd
 from feitian_sim.checking.failovers import HealthyOnesGoOn
 from feitian_sim.checking.files import pangu_invariants
@@ -68,7 +71,7 @@ from feitian_sim.checking.liveness import (
 )
 from feitian_sim.checking.member_changes import ChangesOfMembersEnd
 from feitian_sim.checking.monitoring import SilenceIsNoticed, monitoring_invariants
-from feitian_sim.checking.object_space import DeletedSpaceComesBack
+from feitian_sim.checking.object_space import DeletedSpaceComesBack, ObjectsKeepTheirFiles
 from feitian_sim.checking.packages import package_invariants
 from feitian_sim.checking.pages import (
     InstancesAreLimited,
@@ -76,6 +79,7 @@ from feitian_sim.checking.pages import (
     PagesAreServedAgain,
     RequestsEndOnce,
     SickInstancesGetNothing,
+    ThreadsAreGivenBack,
     WritingPagesRunOnce,
 )
 from feitian_sim.checking.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
@@ -146,12 +150,15 @@ def _all(config: CheckConfig) -> list[Invariant]:
         OneOwner(),
         KeySpaceIsCovered(),
         WritesAreRead(),
+        ObjectsKeepTheirFiles(),
         OnePrimaryCommits(),
         CommitsAreKept(),
+        LogsMatch(),
         MoneyIsConserved(),
         SerializableBank(),
         WritingPagesRunOnce(),
         SickInstancesGetNothing(),
+        ThreadsAreGivenBack(),
         NothingIsCutOff(),
         InstancesAreLimited(),
         RequestsEndOnce(),
@@ -165,6 +172,7 @@ def _of_the_log() -> list[Invariant]:
     return [
         Agreement(),
         PromisesAreKept(),
+        LogsSurviveRestarts(),
         NothingBelowAPromise(),
         PromisedBeforeUsed(),
         OneLeaderPerBallot(),
@@ -236,6 +244,7 @@ def _in_time(config: CheckConfig, tree: TreeIsAsCommanded, installed: VersionsAr
         DeletedSpaceComesBack(config),
         OneLeaderStays(config, recoverable),
         ChangesOfMembersEnd(config, recoverable),
+        ReservedSpaceComesBack(config),
         SilentSessionsEnd(config, tree, recoverable),
         NoticesArrive(config, tree, recoverable),
         NobodyDeadIsListed(config, recoverable),

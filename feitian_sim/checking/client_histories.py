@@ -23,7 +23,7 @@ _LINEARIZABLE = {
     },
     "oss.objects": {
         **dict.fromkeys(("get", "part", "head"), "get"),
-        **dict.fromkeys(("put", "upload", "copy"), "put"),
+        **dict.fromkeys(("put", "upload", "contested", "copy"), "put"),
         "insert": "insert",
         "delete": "delete",
     },

@@ -69,6 +69,42 @@ class PromisesAreKept(Invariant):
         self._ballots.pop((fact.group, fact.member), None)
 
 
+class LogsSurviveRestarts(Invariant):
+    """NW2R: such a loss breaks agreement only if the others that have the value are away at the next election."""
+
+    id = "NW2R"
+    needs = ("nuwa",)
+    claim = "a member that restarts has every slot that it had accepted durably, or it does not vote any more"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By member: the highest slot that it has accepted durably, and the highest that its restart has read.
+        self._accepted_to: dict[Member, int] = {}
+        self._read_to: dict[Member, int] = {}
+
+    @on("replog.accepted")
+    def _accepted(self, now_ns: int, fact: Any) -> None:
+        member = fact.group, fact.member
+        if fact.slot > self._accepted_to.get(member, 0):
+            self._accepted_to[member] = fact.slot
+
+    @on("replog.read_again")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        self._read_to[fact.group, fact.member] = fact.slot
+
+    @on("replog.member_blank")
+    def _blank(self, now_ns: int, fact: Any) -> None:
+        self._accepted_to.pop((fact.group, fact.member), None)
+
+    @on("replog.member_recovered")
+    def _recovered(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        member = fact.group, fact.member
+        has, had = max(fact.index, self._read_to.pop(member, 0)), self._accepted_to.get(member, 0)
+        if has < had:
+            self.broken(now_ns, f"member {fact.member} of {fact.group} restarts with {has} slots, and had accepted {had}")
+
+
 class NothingBelowAPromise(Invariant):
     """NW2a: the rule of the acceptor."""
 

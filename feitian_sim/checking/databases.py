@@ -232,6 +232,31 @@ class OnePrimaryCommits(Invariant):
             self.broken(now_ns, f"{fact.member} answered a commit although {member} was primary already")
 
 
+class LogsMatch(Invariant):
+    """RD6: the log matching property. Clients notice its violation only if that member is read, or takes over."""
+
+    id = "RD6"
+    needs = ("rds",)
+    claim = "a member that follows a primary has no record that this primary lacks"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By database and epoch: the last record that its primary took over from earlier ones.
+        self._inherited: dict[tuple[str, int], int] = {}
+
+    @on("rds.primary_ready")
+    def _ready(self, now_ns: int, fact: Any) -> None:
+        self._inherited[fact.database, fact.epoch] = fact.lsn
+
+    @on("rds.following")
+    def _follows(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        inherited = self._inherited.get((fact.database, fact.epoch), fact.lsn)
+        if fact.lsn_epoch < fact.epoch and fact.lsn > inherited:
+            text = f"{fact.member} follows the primary of epoch {fact.epoch}, which began after record {inherited}"
+            self.broken(now_ns, f"{text}, and keeps records of epoch {fact.lsn_epoch} up to {fact.lsn}")
+
+
 class DatabasesAreServedAgain(AnsweredAgain):
     """RD5: NW15 for databases."""
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
@@ -10,6 +11,8 @@ from feitian_sim.checking.liveness import Recoverable
 
 #: Loads that run jobs.
 JOBS = ("fuxi-jobs", "fuxi-trace")
+#: Ends of an attempt that are not the fault of its instance.
+_NO_FAILURES = ("taken back", "revoked", "raced", "machine lost")
 #: Number of a task, number of an instance.
 Instance = tuple[int, int]
 
@@ -205,6 +208,30 @@ class BadMachinesAreAvoided(Invariant):
                 self.broken(now_ns, f"{text}, was given to a worker on {fact.machine}, which is on the job's blacklist")
 
 
+class OnlyFailuresCount(Invariant):
+    """FX20: a job fails when an instance has failed too often, so other ends of attempts must not count."""
+
+    id = "FX20"
+    needs = JOBS
+    claim = "an attempt that was preempted, overtaken or lost with its machine does not count as a failure of its job"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By job: attempts that may have failed by themselves.
+        self._failed: Counter[str] = Counter()
+
+    @on("fuxi.instance_ended")
+    def _attempt(self, now_ns: int, fact: Any) -> None:
+        if not fact.ok and fact.why not in _NO_FAILURES:
+            self._failed[fact.job] += 1
+
+    @on("fuxi.job_ended")
+    def _over(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.failed > self._failed[fact.job]:
+            self.broken(now_ns, f"{fact.job} counts {fact.failed} failed attempts, and had {self._failed[fact.job]}")
+
+
 class JobsEnd(Invariant):
     """FX11: judged by the counts of the loads that submitted the jobs."""
 
@@ -233,4 +260,4 @@ class JobsEnd(Invariant):
 def job_invariants() -> list[Invariant]:
     """Those that hold at all times."""
     seen = CommittedOnce()
-    return [seen, InputsFirst(seen), DoneStaysDone(seen), BadMachinesAreAvoided()]
+    return [seen, InputsFirst(seen), DoneStaysDone(seen), BadMachinesAreAvoided(), OnlyFailuresCount()]

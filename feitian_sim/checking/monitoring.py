@@ -98,6 +98,10 @@ class AlarmsRestOnSamples(Invariant):
             silent_ns = time_ns - self._heard_ns(fact.subject, time_ns)
             if silent_ns < rule.limit * 1e9 if is_of_silence else silent_ns > 2 * rule.period_ns:
                 self.broken(now_ns, f"{fact.rule} fires for {fact.subject}, {silent_ns} ns after its last sample")
+        heard_ns = self._heard_ns(fact.subject, fact.fired_ns)
+        if is_of_silence and heard_ns > fact.since_ns:
+            text = f"{fact.rule} fires for {fact.subject} for a silence since {fact.since_ns} ns"
+            self.broken(now_ns, f"{text}, which a sample has ended at {heard_ns} ns")
 
     @on("shennong.alarm_resolved")
     def _resolved(self, now_ns: int, fact: Any) -> None:

@@ -1,4 +1,4 @@
-"""Invariant of the space of OSS: deleted objects leave nothing behind."""
+"""Invariants of the space of OSS: objects keep their files, and deleted objects leave nothing behind."""
 
 from __future__ import annotations
 
@@ -9,6 +9,20 @@ from feitian_sim.checking.invariant import Invariant, When, on
 
 #: The folder of Pangu in which OSS keeps the bytes of objects.
 _FOLDER = "/oss/"
+
+
+class ObjectsKeepTheirFiles(Invariant):
+    """OS4: to a client this loss looks like any other error of a server, so its history does not show it."""
+
+    id = "OS4"
+    needs = ("object-history",)
+    claim = "no file is deleted while the index names it as a part of an object"
+
+    @on("oss.object_read")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if not fact.is_whole:
+            self.broken(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
 
 
 class DeletedSpaceComesBack(Invariant):

@@ -78,6 +78,33 @@ class SickInstancesGetNothing(Invariant):
             self.broken(now_ns, f"{fact.router} has sent {fact.request} to {fact.address}, which is not healthy")
 
 
+class ThreadsAreGivenBack(Invariant):
+    """AC7: a count that leaks shows to users only when all threads of all instances seem to be taken."""
+
+    id = "AC7"
+    needs = _ACE
+    surely_with = _LOADS
+    claim = "a router counts no more requests at an instance than it has sent there and is still waiting for"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By router and instance; the calls of a router that has died stay in it.
+        self._open: Counter[tuple[str, str]] = Counter()
+
+    @on("ace.sent")
+    def _sent(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        self._open[fact.router, fact.address] += 1
+        waiting = self._open[fact.router, fact.address]
+        # A request is sent again before its failed call is given back.
+        if fact.in_flight > waiting + 1:
+            self.broken(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
+
+    @on("ace.returned")
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        self._open[fact.router, fact.address] -= 1
+
+
 class NothingIsCutOff(Invariant):
     """AC3: judged by the pages that are under way when an instance says that it may be stopped."""
 

@@ -76,16 +76,26 @@ class EndsByItsDeadline(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._ended_before: dict[tuple[str, int], None] = {}
+        # The deadline of each call that has not ended.
+        self._open: dict[tuple[str, int], int] = {}
+
+    @on("kuafu.rpc_begun")
+    def _begun(self, now_ns: int, fact: Any) -> None:
+        self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
     def _ended(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
         if fact.late_ns > 0:
             self.broken(now_ns, f"request {fact.number} of {fact.load} ended {fact.late_ns} ns after its deadline")
-        if (fact.load, fact.number) in self._ended_before:
+        if self._open.pop((fact.load, fact.number), None) is None:
             self.broken(now_ns, f"request {fact.number} of {fact.load} ended twice")
-        self._ended_before[fact.load, fact.number] = None
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the calls that never end."""
+        for (load, number), until_ns in self._open.items():
+            if until_ns < now_ns:
+                self.broken(now_ns, f"request {number} of {load} has not ended; its deadline was {until_ns} ns")
 
 
 class CreditsAreConserved(Invariant):

@@ -233,6 +233,15 @@ class ReplicasTold(Fact):
     orphans: str
 
 
+@fact("pangu.space_told", canonical=False, detail=True)
+class SpaceTold(Fact):
+    """At the end, where no hot chunks are copied: the used space of a server, and the size of its replicas."""
+
+    server: str
+    used_bytes: int
+    replica_bytes: int
+
+
 @fact("pangu.clone_ordered", canonical=False, detail=True)
 class CloneOrdered(Fact):
     """The master has ordered the repair of a replica.

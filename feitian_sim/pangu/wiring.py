@@ -106,6 +106,8 @@ class PanguCell:
         context.at_inspection.append(self._tell_status)
         context.at_end += [self.truth.tell_chunks, self.truth.tell_masters]
         context.at_end.append(ReplicaWitness(sim, self.keepers, self.masters).tell_all)
+        if config.hot is None:
+            context.at_end.append(self.truth.tell_space)
 
     def _tell_status(self) -> None:
         core, config, machines = self.masters.core, self._config, self._datacenter.machines

@@ -184,6 +184,15 @@ class InboxFilled(Fact):
     most_bytes: int
 
 
+@fact("kuafu.rpc_begun", canonical=False, detail=True)
+class RpcBegun(Fact):
+    """A call of an rpc load has begun. It must have ended at ``until_ns``."""
+
+    load: str
+    number: int
+    until_ns: int
+
+
 @fact("kuafu.rpc_ended", canonical=False, detail=True)
 class RpcEnded(Fact):
     """A call of an rpc load ended for its caller: with an error, or with the answer to request ``answered``.

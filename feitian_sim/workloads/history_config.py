@@ -63,6 +63,7 @@ class NuwaHistoryRatios(StrictModel):
     stat: float = weight("linearizable reads of the version", 0.5)
     watch: float = weight("reads that set a watch", 0.5)
     ephemeral: float = weight("creations of ephemeral files, deleted with the session", 0.5)
+    take: float = weight("takeovers of a shared ephemeral file: it is deleted, and created in the client's own session")
 
 
 class NuwaHistoryLoad(HistoryLoad):
@@ -190,6 +191,7 @@ class ObjectHistoryRatios(StrictModel):
     insert: float = weight("writes on condition that there is no such object", 1)
     upload: float = weight("writes of a larger object in two parts", 1)
     abort: float = weight("uploads that are given up after a part")
+    contested: float = weight("uploads whose completion races with an abort")
     copy_: float = Field(
         default=0, ge=0, alias="copy", description="Weight of copies of an object that stays as it is; default 0."
     )
@@ -210,6 +212,12 @@ class ObjectHistoryLoad(HistoryLoad):
         gt=0,
         description="Size of each of the two parts of an upload; default 100KiB. Source: the smallest that the service "
         "takes.",
+    )
+    page: int = Field(
+        default=1000,
+        ge=1,
+        le=1000,
+        description="Objects on one page of a list (count); default 1000. Source: the most that the service allows.",
     )
     versioning: bool = Field(
         default=False, description="Whether the bucket keeps the versions of its objects (no unit); default false."

@@ -2,7 +2,8 @@
 
 ``put``, ``cas``, ``create``, ``delete``, ``fresh`` and ``stat`` are linearizable. ``get`` is answered by the client's
 own server and never returns an older state than before. ``ephemeral`` creates a file of the client's own that is
-deleted with its session. ``watch`` reads and asks for one notification.
+deleted with its session. ``take`` deletes a shared ephemeral file, and creates it again in the client's own session.
+``watch`` reads and asks for one notification.
 """
 
 from __future__ import annotations
@@ -86,7 +87,7 @@ class NuwaHistory:
         token = f"{client}.{number}"
         if op == "cas":
             return f"{self._seen[client].get(key, 0)}:{token}"
-        return token if op in ("put", "create", "ephemeral") else ""
+        return token if op in ("put", "create", "ephemeral", "take") else ""
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
         """See :class:`HistoryClient`."""
@@ -107,6 +108,9 @@ class NuwaHistory:
                 nuwa.create(path, wish.argument.encode(), answered)
             case "ephemeral":
                 nuwa.create(f"{self._directory}e{client}", wish.argument.encode(), answered, ephemeral=True)
+            case "take":
+                shared, value = f"{self._directory}e-{wish.key}", wish.argument.encode()
+                nuwa.delete(shared, lambda _: nuwa.create(shared, value, answered, ephemeral=True))
             case "delete":
                 nuwa.delete(path, answered)
             case "stat":

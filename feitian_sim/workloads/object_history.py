@@ -6,6 +6,8 @@ operation that timed out may have taken effect, or may do so later.
 
 from __future__ import annotations
 
+from collections.abc import Generator
+from contextlib import suppress
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, Simulation
@@ -29,6 +31,8 @@ from feitian_sim.workloads.pangu_interface import Steps
 
 #: Pause before the bucket is asked for again.
 _AGAIN_NS = 100 * MILLISECOND
+#: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
+_CONTEST_NS = 5 * MILLISECOND
 #: Operations that change nothing.
 _READS = ("get", "part", "head", "list")
 #: An object of each bucket that only copies are made of, and what it says.
@@ -52,6 +56,7 @@ class ObjectHistory(HistoryOfSteps):
             self._cell.client(context.client_machine(number), f"{self.name}-{number}", load=self.name)
             for number in range(self.config.clients)
         ]
+        self._delays = context.stream(self.name, "aborts", "delay")
         #: What was written, by its entity tag.
         self._values: dict[str, str] = {}
         #: Whether all is deleted that is to be deleted.
@@ -123,12 +128,11 @@ class ObjectHistory(HistoryOfSteps):
                 info = yield from objects.head(bucket, key)
                 return self._values.get(info.etag, info.etag)
             case "list":
-                listed = yield from objects.list(bucket)
-                return " ".join(f"{one.key}={self._values.get(one.etag, one.etag)}" for one in listed.objects)
+                return (yield from self._list(objects))
             case "delete":
                 yield from objects.delete(bucket, key)
-            case "upload":
-                yield from self._upload(objects, key, value)
+            case "upload" | "contested":
+                yield from self._upload(objects, key, value, is_contested=wish.op == "contested")
             case "copy":
                 yield from objects.copy((bucket, _ORIGIN), bucket, key)
             case "abort":
@@ -137,6 +141,17 @@ class ObjectHistory(HistoryOfSteps):
                 conditions = Conditions(if_none_match="*") if wish.op == "insert" else None
                 yield from objects.put(bucket, key, self._content(value), conditions)
         return ""
+
+    def _list(self, client: ObjectClient) -> Generator[Any, Any, str]:
+        """List all objects, page by page."""
+        found: list[str] = []
+        after = ""
+        while True:
+            listed = yield from client.list(self.name, after=after, most=self.config.page)
+            found += [f"{one.key}={self._values.get(one.etag, one.etag)}" for one in listed.objects]
+            after = listed.next
+            if not after:
+                return " ".join(found)
 
     def _content(self, value: str) -> Content:
         content = content_of(value, self.config.object_size)
@@ -154,7 +169,7 @@ class ObjectHistory(HistoryOfSteps):
             if error.code != NO_SUCH_UPLOAD:
                 raise
 
-    def _upload(self, client: ObjectClient, key: str, value: str) -> Steps:
+    def _upload(self, client: ObjectClient, key: str, value: str, *, is_contested: bool) -> Steps:
         bucket, size_bytes = self.name, self.config.part_size
         whole = content_of(value, 2 * size_bytes)
         halves = [part_of(whole, begin, begin + size_bytes) for begin in (0, size_bytes)]
@@ -163,7 +178,15 @@ class ObjectHistory(HistoryOfSteps):
         parts = []
         for number, half in enumerate(halves, start=1):
             parts.append((yield from client.upload_part(bucket, key, upload, number, half)))
+        if is_contested:
+            self._sim.process(self._abort_soon(client, key, upload))
         yield from client.complete_upload(bucket, key, upload, parts)
+
+    def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
+        """Abort an upload while it is being completed. The answer to the completion says which has won."""
+        yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
+        with suppress(OssError):
+            yield from client.abort_upload(self.name, key, upload)
 
     def _told(self, content: Content, begin: int = 0, end: int | None = None) -> str:
         """The write of which these bytes are, from ``begin`` to ``end`` or all; if they are not whole, their parts."""

@@ -26,6 +26,7 @@ from feitian_sim.workloads.facts import (
     ConnectionsCounted,
     InboxFilled,
     OperationDropped,
+    RpcBegun,
     RpcEnded,
     RpcRun,
     ServerBegan,
@@ -261,6 +262,7 @@ class RpcProcesses:
         self._asked += 1
         is_large = config.large is not None and self._asked % config.large.every == 0
         asked = RpcRequest(config.large.size if is_large else config.request_size, self._asked)  # type: ignore[union-attr]
+        self.sim.trace(RpcBegun, self.name, asked.number, began_ns + config.deadline)
         self._callers[number].call(
             target,
             asked,

@@ -44,6 +44,8 @@ load:
     change_every: {kind: uniform, low: 100ms, high: 1s}
   - {kind: wrong-requests, name: wrong, service: ecs, think: 300ms}
   - {kind: maintenance, role: ecs.host, start: 3s, stop: 12s, think: 2s, lasts: 500ms}
+  # Nobody changes or deletes these, so only ECS can start them again.
+  - {kind: ecs-instances, name: steady, program: history, image: tiny, flavours: {small: 1}, clients: 2, lifetime: 1m}
 
 check:
   profile: swarm

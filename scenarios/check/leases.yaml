@@ -25,10 +25,17 @@ load:
     files: 1
     think: 12ms
     ratios: {put: 0, cas: 0, create: 0, delete: 0, fresh: 1, get: 0, stat: 0, watch: 0, ephemeral: 0}
+  # These reads do not wait for each other, and their sessions stay connected during an election.
+  - {kind: nuwa, name: stream, ratios: {fresh: 1}, arrival: {kind: poisson, rate: 300/s}, sessions: 3, session: 6s, files: 1, stop: 2s}
   - {kind: nuwa-history, name: after, clients: 1, operations: 5, files: 1, think: 50ms, start: 5600ms, ratios: {watch: 8, create: 4}}
 check:
   profile: duels
   faults_until: 1500ms
   converge: 4s
+  sometimes: {stream: 0.3}
   knobs:
     nuwa.log.election_spread: [5ms, 40ms]
+    # With slow syncs, reads arrive between an election and the first entry of the new leader.
+    cluster.machine.disk:
+      - ssd-1tb
+      - {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 4ms, half_duplex: false}

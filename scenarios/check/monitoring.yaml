@@ -30,7 +30,7 @@ shennong:
   period: 500ms
   analysis: {period: 1s, settle: 1s}
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1500ms, silences: [process-down, slow-answers], means: [machine-crash]}
+    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 750ms, held: 1s, silences: [process-down, slow-answers], means: [machine-crash]}
     - {name: rack-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1500ms, group: rack, share: 75%, silences: [machine-silent], means: [rack-power-loss]}
     - {name: process-down, kind: threshold, figure: process.up, below: 0.5, forget: 2s, means: [process-kill]}
     - {name: slow-answers, kind: peers, figure: process.answer_s, above: 5, held: 1s, forget: 2s, means: [process-slow, machine-slow]}

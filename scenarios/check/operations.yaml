@@ -35,6 +35,7 @@ pangu:
   heartbeat: {every: 200ms, timeout: 1200ms, scan: 100ms}
   scrub: {every: 3s}
   repair: {delay: 300ms, retry_after: 300ms, dispatch_cost: 1ms}
+  drain: {retry_after: 300ms}
   client:
     call_deadline: 400ms
     data_deadline: 800ms
@@ -70,6 +71,7 @@ operations:
 
 load:
   - {kind: write, name: files, file_size: 4MiB, clients: 1, think: 500ms, stop: 12s}
+  - {kind: append, name: log, record_size: 16KiB, files: 3, clients: 1, think: 150ms, stop: 12s}  # open chunks on drained servers
   - {kind: read, name: reads, read_size: 1MiB, clients: 1, think: 500ms, stop: 12s}
   - {kind: nuwa-history, name: ops, clients: 2, operations: 20, files: 3, think: 500ms}
 

@@ -4,7 +4,8 @@ name: check-sessions
 question: Does a client that goes from server to server ever see a state older than it has seen before?
 description: >-
   For `feitian check`: three servers and six clients that read from the server they are connected to, and watch nothing, over
-  connections that lose, delay and break; a server that is behind its leader answers whoever comes to it.
+  connections that lose, delay and break; a server that is behind its leader answers whoever comes to it. They also take an
+  ephemeral file from each other, and their sessions are short.
 duration: 3500ms
 sample_every: 3500ms
 load:
@@ -15,7 +16,7 @@ load:
     files: 1
     session: 300ms
     think: 20ms
-    ratios: {put: 3, cas: 0, create: 1, delete: 0.2, fresh: 1, get: 6, stat: 0, watch: 0, ephemeral: 0}
+    ratios: {put: 3, cas: 0, create: 1, delete: 0.2, fresh: 1, get: 6, stat: 0, watch: 0, ephemeral: 0, take: 1}
   - {kind: nuwa-history, name: after, clients: 1, operations: 2, files: 1, think: 50ms, start: 2650ms}
 check:
   profile: network

@@ -42,7 +42,7 @@ from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.shortfall import Shortfall
 from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
 from feitian_sim.pangu.stripe_facts import Exposure, PieceDropped, Space
-from feitian_sim.pangu.trace_facts import ReplicaDropped, ReplicasTold
+from feitian_sim.pangu.trace_facts import ReplicaDropped, ReplicasTold, SpaceTold
 
 Ints = npt.NDArray[np.int64]
 _MachineFact = MachineCrashed | MachineRestarted | MachineSwitchedOff | MachineSwitchedOn
@@ -267,6 +267,15 @@ class GroundTruth:
             orphans = [chunk for chunk in held if server not in context.locations.servers(chunk) and chunk not in coming]
             if keeper.machine.up:
                 self._sim.emit(ReplicasTold(keeper.machine.name, len(held), " ".join(map(str, orphans))))
+
+    def tell_space(self) -> None:
+        """Publish for checkers the space that each running server uses, and the size of its replicas."""
+        if not self._sim.facts.wants(SpaceTold):
+            return
+        for keeper in self._keepers.values():
+            if keeper.machine.up:
+                used_bytes = sum(disk.used_bytes for disk in keeper.machine.disks if not disk.failed)
+                self._sim.emit(SpaceTold(keeper.machine.name, used_bytes, int(keeper.store.holdings()[2].sum())))
 
     def _tell_removed(self, _time_ns: int, fact: MachineSwitchedOff) -> None:
         """Everything on a machine that leaves for good is dropped with it."""

@@ -181,8 +181,17 @@ class HealthChecked(Fact):
 
 @fact("ace.sent", canonical=False, detail=True)
 class RequestSent(Fact):
-    """A router has sent a request to an instance."""
+    """A router has sent a request to an instance. ``in_flight``: the requests that it counts there, with this one."""
 
     router: str
     address: str
     request: str
+    in_flight: int
+
+
+@fact("ace.returned", canonical=False, detail=True)
+class RequestReturned(Fact):
+    """A router's call to an instance has ended, with an answer or an error."""
+
+    router: str
+    address: str

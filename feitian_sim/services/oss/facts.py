@@ -52,3 +52,12 @@ class LeftoverCollected(Fact):
     """A server has finished what another one had begun and left: a file, or an upload."""
 
     what: str
+
+
+@fact("oss.object_read", canonical=False, detail=True)
+class ObjectRead(Fact):
+    """A server has read the files of an object, or has missed one although the object's row has not changed."""
+
+    bucket: str
+    key: str
+    is_whole: bool

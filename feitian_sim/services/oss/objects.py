@@ -28,6 +28,7 @@ from feitian_sim.services.oss.errors import (
     NO_SUCH_VERSION,
     OssError,
 )
+from feitian_sim.services.oss.facts import ObjectRead
 from feitian_sim.services.oss.index import OBJECTS, Bucket, Index, key_in
 from feitian_sim.services.oss.listing import Page, info_of, scan_key
 from feitian_sim.services.oss.names import RowKey, check_object_name, path_of
@@ -177,12 +178,16 @@ class Objects:
         while True:
             version = _chosen(found, asked)
             try:
-                return (yield from use(version))
+                used = yield from use(version)
             except PanguRefused as refused:
                 if refused.code != "no-node":
                     raise
+            else:
+                self._sim.trace(ObjectRead, asked.bucket, asked.key, True)
+                return used
             before, found = found, (yield from self._index.object(key))
             if found.stamp == before.stamp:
+                self._sim.trace(ObjectRead, asked.bucket, asked.key, False)
                 raise OssError(INTERNAL_ERROR, f"a file of {asked.key} is gone")
 
     # Lists

@@ -127,6 +127,17 @@ class StandbyJoined(Fact):
     lsn: int
 
 
+@fact("rds.following", canonical=False, detail=True)
+class Following(Fact):
+    """A member follows the primary of ``epoch`` from now on. Its last record is ``lsn``, written under ``lsn_epoch``."""
+
+    database: str
+    member: str
+    epoch: int
+    lsn: int
+    lsn_epoch: int
+
+
 @fact("rds.rewound")
 class Rewound(Fact):
     """A member has given up ``records`` redo records that the primary does not have."""

@@ -20,7 +20,7 @@ from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.applier import Applier
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import READ_ONLY
-from feitian_sim.services.rds.facts import Copied, Rewound
+from feitian_sim.services.rds.facts import Copied, Following, Rewound
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
@@ -121,6 +121,8 @@ class Follower:
         finally:
             self._is_asking = False
         self._epoch, self._heard_ns = reply.epoch, self._sim.now
+        last_epoch = log.epochs[-1][0] if log.epochs else 0
+        self._sim.trace(Following, member.database.name, member.name, reply.epoch, log.last_lsn, last_epoch)
         early, self._early = self._early, {}
         for call in early.values():
             self.append(call)

@@ -18,7 +18,7 @@ from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.errors import BAD_GATEWAY, GATEWAY_TIMEOUT, PAGE_FAILED, UNAVAILABLE
-from feitian_sim.services.ace.facts import HealthChecked, RequestSent
+from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, RequestSent
 from feitian_sim.services.ace.router.health import Health
 
 #: Retries that may be saved up. Source: RetryBudget of Finagle, 10 a second.
@@ -178,8 +178,7 @@ class Pool:
 
     def _send(self, request: Request, target: Target) -> None:
         target.in_flight += 1
-        if self._sim.facts.wants(RequestSent):
-            self._sim.emit(RequestSent(self._endpoint.address, target.address, request.visit.request))
+        self._sim.trace(RequestSent, self._endpoint.address, target.address, request.visit.request, target.in_flight)
         self._endpoint.call(
             target.address,
             m.Serve(request.visit),
@@ -189,6 +188,7 @@ class Pool:
         )
 
     def _answered(self, request: Request, target: Target, reply: Any) -> None:
+        self._sim.trace(RequestReturned, self._endpoint.address, target.address)
         if type(reply) is m.Closed:
             self._refused(request, target)
             return
@@ -199,6 +199,7 @@ class Pool:
         self._free(target)
 
     def _failed(self, request: Request, target: Target, error: CallError) -> None:
+        self._sim.trace(RequestReturned, self._endpoint.address, target.address)
         if error.kind in _NOT_BEGUN:
             self._refused(request, target)
             return

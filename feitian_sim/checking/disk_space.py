@@ -1,0 +1,59 @@
+"""Invariant of disk space: what a chunk server reserves for a write or a copy becomes a replica, or is given back."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+
+#: Facts of work for which space is reserved.
+_WORK = (
+    "pangu.bytes_sent",
+    "pangu.record_chosen",
+    "pangu.clone_ordered",
+    "pangu.coding_failed",
+    "pangu.move",
+    "pangu.move_failed",
+    "pangu.disk_move",
+)
+
+
+class ReservedSpaceComesBack(Invariant):
+    """PG30: judged at the end, if nothing was written or copied for a third of the bound.
+
+    Not judged where other things take space for long: the outputs of jobs, and temporary copies of hot chunks.
+    """
+
+    id = "PG30"
+    needs = ("append",)
+    claim = "in a healthy core at rest, the disks of a chunk server use as much space as its replicas have"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._core = config.liveness.core
+        self._rest_ns = config.converge // 3
+        self._last_ns = config.liveness.after
+        self._has_jobs = False
+
+    @on(*_WORK)
+    def _worked(self, now_ns: int, fact: Any) -> None:
+        self._last_ns = max(self._last_ns, now_ns)
+
+    @on("fuxi.task_planned")
+    def _planned(self, now_ns: int, fact: Any) -> None:
+        self._has_jobs = True
+
+    @on("pangu.space_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        if self._has_jobs or fact.server not in self._core or now_ns < self._last_ns + self._rest_ns:
+            return
+        self.evaluated += 1
+        if fact.used_bytes != fact.replica_bytes:
+            self.broken(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
+
+    def settled(self, now_ns: int) -> bool:
+        """It judges the runs that go on to their end."""
+        return True
