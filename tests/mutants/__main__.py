@@ -1,7 +1,8 @@
 """``make mutants``: plant every bug, hunt it from several beginnings, shrink what is found, replay it, print the table.
 
-``python -m tests.mutants [--quick] [--ablate] [--no-replay] [--jobs N] [ID ...]``. Exit code 1 when one is not caught,
-its code never ran, its shrunk scenario does not fail again, or an invariant finds nothing and nobody says why it is there.
+``python -m tests.mutants [--quick] [--beginnings N] [--seeds N] [--no-shrink] [--no-replay] [--ablate] [--jobs N] [ID ...]``.
+Exit code 1 when one is not caught, its code never ran, its shrunk scenario does not fail again, or an invariant finds
+nothing and nobody says why it is there.
 """
 
 from __future__ import annotations
@@ -12,8 +13,9 @@ from collections.abc import Sequence
 from concurrent.futures import ProcessPoolExecutor
 from statistics import median, quantiles
 
+from tests.mutants.first_try import first_try_words
 from tests.mutants.oracles import finder_words, idle_words, unjustified
-from tests.mutants.row import Row, row_of
+from tests.mutants.row import BEGINNINGS, MOST, QUICK_MOST, Plan, Row, row_of
 from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE
 
 
@@ -27,17 +29,19 @@ def main() -> int:
     numbers = [
         number for number, one in enumerate(known) if one not in EQUIVALENT and (not given.ids or one in given.ids)
     ]
+    beginnings, most = (1, QUICK_MOST) if given.quick else (BEGINNINGS, MOST)
+    plan = Plan(given.beginnings or beginnings, given.seeds or most, given.shrink, given.replay, given.ablate)
     _print_head()
     rows: list[Row] = []
     with ProcessPoolExecutor(given.jobs) as pool:
-        for waiting in [pool.submit(row_of, one, given.quick, given.ablate, given.replay) for one in numbers]:
+        for waiting in [pool.submit(row_of, one, plan) for one in numbers]:
             rows.append(waiting.result())
             _print_row(rows[-1])
     _print_foot(rows)
     if not given.ids:
         for line in idle_words(rows, JUSTIFIED):
             print(line)
-    whole = not given.ids and not given.quick
+    whole = not given.ids and plan.beginnings >= BEGINNINGS
     held = all(row.ok for row in rows) and not (whole and unjustified(rows, JUSTIFIED))
     return 0 if held else 1
 
@@ -46,24 +50,35 @@ def _arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.mutants")
     parser.add_argument("ids", nargs="*")
     parser.add_argument("--quick", action="store_true", help="one beginning, few seeds")
+    parser.add_argument("--beginnings", type=_positive, help=f"independent hunts of each bug (default: {BEGINNINGS})")
+    parser.add_argument("--seeds", type=_positive, help=f"most seeds from each beginning (default: {MOST})")
+    parser.add_argument("--no-shrink", dest="shrink", action="store_false", help="only hunt: no shrinking, no replay")
     parser.add_argument("--ablate", action="store_true", help="hunt again without the invariant that found it")
     parser.add_argument("--no-replay", dest="replay", action="store_false", help="do not run what was shrunk")
     parser.add_argument("--jobs", type=int, default=2)
     return parser.parse_args()
 
 
+def _positive(text: str) -> int:
+    if not text.isdigit() or not int(text):
+        raise argparse.ArgumentTypeError(f"{text} is not a whole number of 1 or more")
+    return int(text)
+
+
 def _print_head() -> None:
     print(
-        f"{'id':8}{'caught':8}{'by':22}{'seeds: median':>14}{'worst':>7}{'faults':>8}{'ops':>5}{'replays':>9}"
-        f"{'CPU s':>8}{'shrink':>8}  bug"
+        f"{'id':8}{'caught':8}{'by':22}{'seeds: median':>14}{'worst':>7}{'at seed':>9}{'faults':>8}{'ops':>5}"
+        f"{'replays':>9}{'CPU s':>8}{'shrink':>8}  bug"
     )
 
 
 def _print_row(row: Row) -> None:
     by = ",".join(one if one in row.expected else f"{one}!" for one in row.by)
     caught = f"{row.caught}/{row.restarts}" if row.hits else "NEVER RAN"
+    seed = row.found_at[0] if row.found_at else "-"
+    faults, operations = (row.faults, row.operations) if row.faults >= 0 else ("-", "-")
     print(
-        f"{row.id:8}{caught:8}{by:22}{median(row.seeds):>14.0f}{max(row.seeds):>7}{row.faults:>8}{row.operations:>5}"
+        f"{row.id:8}{caught:8}{by:22}{median(row.seeds):>14.0f}{max(row.seeds):>7}{seed:>9}{faults:>8}{operations:>5}"
         f"{row.replays:>9}{row.cpu_s:>8.1f}{row.shrink_s:>8.1f}  {row.what}",
         flush=True,
     )
@@ -77,13 +92,7 @@ def _print_foot(rows: Sequence[Row]) -> None:
         print(f"seeds: median over all {median(seeds):.0f}, worst {max(seeds)}")
         spent_s = sum(row.cpu_s + row.shrink_s for row in rows)
         print(f"CPU seconds to hunt and to shrink: {spent_s:.0f} in all")
-        for what, sizes in (
-            ("faults", [row.faults for row in found]),
-            ("operations", [row.operations for row in found]),
-            ("CPU seconds to shrink", [row.shrink_s for row in found]),
-            ("runs to shrink", [row.runs for row in found]),
-        ):
-            print(f"shrunk: {what}: median {median(sizes):.0f}, 90 % within {_most_of(sizes):.0f}")
+        _print_shrunk([row for row in found if row.faults >= 0])
         print()
         for line in finder_words(rows):
             print(line)
@@ -95,6 +104,18 @@ def _print_foot(rows: Sequence[Row]) -> None:
     for kind, table in (("equivalent", EQUIVALENT), ("not here", NOT_HERE)):
         for name, why in table.items():
             print(f"{kind}: {name}: {why}")
+    print(first_try_words())
+
+
+def _print_shrunk(rows: Sequence[Row]) -> None:
+    for what, sizes in (
+        ("faults", [row.faults for row in rows]),
+        ("operations", [row.operations for row in rows]),
+        ("CPU seconds to shrink", [row.shrink_s for row in rows]),
+        ("runs to shrink", [row.runs for row in rows]),
+    ):
+        if sizes:
+            print(f"shrunk: {what}: median {median(sizes):.0f}, 90 % within {_most_of(sizes):.0f}")
 
 
 def _most_of(sizes: Sequence[float]) -> float:

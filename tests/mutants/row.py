@@ -10,13 +10,25 @@ from tests.mutants.mutant import Hunted, Mutant, hunted, shrunk
 from tests.mutants.replay import replays
 from tests.mutants.table import MUTANTS
 
-#: Beginnings: the first seeds of independent hunts.
-RESTARTS = (0, 10_000, 20_000, 30_000, 40_000)
+#: Independent hunts of one bug, and the distance between their first seeds.
+BEGINNINGS = 5
+_APART = 10_000
 MOST = 3000
 QUICK_MOST = 200
 #: With its finders switched off, a bug is looked for this many times as long as they took, and within these bounds.
 _PATIENCE = 10
 _LEAST_ALONE, _MOST_ALONE = 20, 200
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """Plan of a hunt: its beginnings, the most seeds from each, and what is done with a bug that is found."""
+
+    beginnings: int = BEGINNINGS
+    most: int = MOST
+    shrink: bool = True
+    replay: bool = True
+    ablate: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +62,8 @@ class Row:
     innocent: int = 0
     #: Without its finder, for each that found it.
     alone: dict[str, Alone] = field(default_factory=dict)
+    #: The seed that found it, for each beginning from which it was caught.
+    found_at: tuple[int, ...] = ()
 
     @property
     def ok(self) -> bool:
@@ -63,19 +77,18 @@ class Row:
         return tuple(one for one in self.by if one not in self.expected)
 
 
-def row_of(number: int, quick: bool, ablate: bool, replay: bool) -> Row:
+def row_of(number: int, plan: Plan) -> Row:
     """Hunt one bug."""
     mutant: Mutant = MUTANTS[number]
-    restarts, most = (RESTARTS[:1], QUICK_MOST) if quick else (RESTARTS, MOST)
-    hunts = [hunted(mutant, first, most) for first in restarts]
+    hunts = [hunted(mutant, beginning * _APART, plan.most) for beginning in range(plan.beginnings)]
     found = [hunt for hunt in hunts if hunt.caught]
     by = dict(Counter(hunt.finding.invariant for hunt in found))
     faults, operations, runs, began_s, again = -1, -1, 0, time.process_time(), "-"
-    if found:
+    if found and plan.shrink:
         small = shrunk(mutant, found[0])
         faults, operations, runs = small.faults, small.operations, small.runs
     shrink_s = time.process_time() - began_s
-    if found and replay:
+    if found and plan.shrink and plan.replay:
         again = str(replays(mutant, small))
     return Row(
         mutant.id,
@@ -93,7 +106,8 @@ def row_of(number: int, quick: bool, ablate: bool, replay: bool) -> Row:
         shrink_s,
         again,
         sum(hunt.innocent for hunt in hunts),
-        _alone(mutant, by, hunts) if ablate else {},
+        _alone(mutant, by, hunts) if plan.ablate else {},
+        tuple(hunt.finding.seed for hunt in found),
     )
 
 
@@ -104,5 +118,5 @@ def _alone(mutant: Mutant, by: dict[str, int], hunts: list[Hunted]) -> dict[str,
         return {}
     (finder,) = by
     most = min(max(_LEAST_ALONE, _PATIENCE * max(hunt.seeds for hunt in hunts)), _MOST_ALONE)
-    hunt = hunted(mutant, RESTARTS[0], most, without=(finder,))
+    hunt = hunted(mutant, 0, most, without=(finder,))
     return {finder: Alone(hunt.finding.invariant if hunt.caught else "", hunt.seeds)}

@@ -102,6 +102,9 @@ EQUIVALENT: dict[str, str] = {
     "OWN-06": "members apply and answer in the order of slots, so nothing above a slot that a quorum lacks was ever told to "
     "anybody, or ever will be under an older ballot: each value may be proposed anew in whichever slot, and what is "
     "proposed twice is done once. A hole would show where slots are applied out of order.",
+    "PB-13": "bytes are modelled by extents, and a server answers a read of a piece with all extents of its chunk: the offset "
+    "decides only how many bytes move. So no result can depend on it. This is a limit of the model, not of the checker; "
+    "the bug counts as missed at the first try.",
 }
 
 #: Invariants that are the first to find no bug from every beginning, and why they are there nevertheless.

@@ -5,11 +5,12 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.catalogue import known_ids
+from tests.mutants.first_try import FIRST_TRY, first_try_words
 from tests.mutants.mutant import Hunted, Mutant, hunted, shrunk
 from tests.mutants.oracles import finder_words, idle, unjustified
 from tests.mutants.replay import Replays, replays
 from tests.mutants.row import Alone, Row
-from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE
+from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE, PUBLISHED
 
 #: Found within so few seeds that CI can afford to look. Each invariant that finds some of them has two or more here, or
 #: all that are found so fast. The others are hunted by ``make mutants``.
@@ -33,6 +34,7 @@ _QUICK = (
     "OWN-305", "OWN-320", "OWN-321", "OWN-327",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
     "OWN-329", "OWN-347",
+    "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-14", "PB-25", "PB-29",
 )  # fmt: skip
 _SEEDS = 40
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an
@@ -45,6 +47,8 @@ _FOUND_BY = {
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
     "EC-01": 2, "OWN-19": 3, "OWN-81": 25, "NW-10": 1, "OWN-361": 2, "OWN-362": 1, "OWN-363": 2,
     "OWN-305": 1, "OWN-321": 2, "OWN-327": 1,
+    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 3, "OWN-363": 2,
+    "PB-02": 10, "PB-03": 1, "PB-06": 1, "PB-08": 1, "PB-14": 1, "PB-29": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
 _REPLAYED = ("NW-03", "NW-13", "NW-18", "OWN-16", "OWN-18", "ZG-01")
@@ -63,6 +67,11 @@ def test_ids_are_unique_and_accounted_for():
     assert set(EQUIVALENT) <= set(ids)
     assert all(name in _QUICK and seed < _SEEDS for name, seed in _FOUND_BY.items())
     assert sum(one.startswith("OWN-") for one in ids) >= 15
+
+
+def test_each_published_bug_has_its_first_try():
+    assert list(FIRST_TRY) == [mutant.id for mutant in PUBLISHED]
+    assert "11 of 30 (37 %)" in first_try_words()
 
 
 @pytest.mark.slow
