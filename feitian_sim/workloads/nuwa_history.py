@@ -109,8 +109,8 @@ class NuwaHistory:
             case "ephemeral":
                 nuwa.create(f"{self._directory}e{client}", wish.argument.encode(), answered, ephemeral=True)
             case "take":
-                shared, value = f"{self._directory}e-{wish.key}", wish.argument.encode()
-                nuwa.delete(shared, lambda _: nuwa.create(shared, value, answered, ephemeral=True))
+                shared, data = f"{self._directory}e-{wish.key}", wish.argument.encode()
+                nuwa.delete(shared, lambda _: nuwa.create(shared, data, answered, ephemeral=True))
             case "delete":
                 nuwa.delete(path, answered)
             case "stat":

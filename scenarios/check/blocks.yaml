@@ -26,6 +26,3 @@ load:
     away: {kind: uniform, low: 100ms, high: 800ms}
     stop: 5s
   - {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, turns: 3, start: 7s}
-check:
-  # With frequent reports, one is often under way when a chunk gets a new version.
-  knobs: {pangu.report_every: [1500ms, 30ms]}

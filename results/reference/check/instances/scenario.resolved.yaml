@@ -399,6 +399,34 @@ load:
   think: 2s
   lasts: 500ms
   stop: 12s
+- name: steady
+  start: 0s
+  clients: 2
+  ramp: 0s
+  max_in_flight: 10000
+  kind: ecs-instances
+  user: tenant
+  flavours:
+    small: 1.0
+  image: tiny
+  lifetime: 1m
+  program: history
+  cores_busy: 0.2
+  memory_write: 0.0
+  working_set: 0.1
+  disk_writes: 0.0
+  per_host: 0
+  per_rack: 0
+  spread: false
+  changes:
+    reboot: 0.0
+    stop: 0.0
+    migrate: 0.0
+    snapshot: 0.0
+    resize: 0.0
+    disk: 0.0
+    copy_disk: 0.0
+  change_every: 1m
 faults: []
 operations: []
 check:

@@ -130,6 +130,7 @@ load:
     stat: 0.0
     watch: 0.0
     ephemeral: 0.0
+    take: 0.0
   opens_late: false
 - name: readers
   start: 0s
@@ -149,7 +150,27 @@ load:
     stat: 0.0
     watch: 0.0
     ephemeral: 0.0
+    take: 0.0
   opens_late: false
+- name: stream
+  start: 0s
+  arrival:
+    kind: poisson
+    rate: 300.0/s
+  ramp: 0s
+  stop: 2s
+  max_in_flight: 10000
+  kind: nuwa
+  ratios:
+    get: 0.0
+    fresh: 1.0
+    put: 0.0
+    create: 0.0
+  outstanding: 1
+  sessions: 3
+  files: 1
+  value_size: 1KiB
+  session: 6s
 - name: after
   start: 5600ms
   clients: 1
@@ -168,6 +189,7 @@ load:
     stat: 0.5
     watch: 8.0
     ephemeral: 0.5
+    take: 0.0
   opens_late: false
 faults: []
 operations: []
@@ -195,7 +217,15 @@ check:
     nuwa.log.election_spread:
     - 5ms
     - 40ms
-  sometimes: {}
+    cluster.machine.disk:
+    - ssd-1tb
+    - write_bandwidth: 500MB/s
+      read_bandwidth: 500MB/s
+      seek: 1ms
+      sync_latency: 4ms
+      half_duplex: false
+  sometimes:
+    stream: 0.3
 expect: []
 sweep: {}
 twin: false

@@ -110,6 +110,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 shennong:
   servers: 3
   session: 1200ms
@@ -121,8 +122,8 @@ shennong:
   rules:
   - name: machine-silent
     figure: machine.cpu_busy_ratio
-    above: 1500ms
-    held: 0s
+    above: 750ms
+    held: 1s
     forget: 5m
     where: '*'
     aggregate: mean
@@ -229,6 +230,7 @@ load:
     stat: 0.5
     watch: 0.5
     ephemeral: 0.5
+    take: 0.0
   opens_late: false
 - name: dashboards
   start: 0s
@@ -250,7 +252,9 @@ check:
   converge: 15s
   budget:
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs:
     shennong.batched:
     - true

@@ -377,13 +377,15 @@ load:
     head: 1.0
     put: 3.0
     insert: 1.0
-    upload: 1.0
+    upload: 0.5
     abort: 0.5
+    contested: 1.0
     copy: 1.0
     delete: 1.0
     list: 1.0
   object_size: 40KiB
   part_size: 100KiB
+  page: 1
   versioning: false
   delete_all: true
 - name: versions
@@ -402,11 +404,13 @@ load:
     insert: 1.0
     upload: 1.0
     abort: 0.0
+    contested: 0.0
     copy: 0.0
     delete: 1.0
     list: 1.0
   object_size: 40KiB
   part_size: 100KiB
+  page: 1000
   versioning: true
   delete_all: true
 - name: wrong
@@ -431,11 +435,13 @@ load:
     insert: 1.0
     upload: 1.0
     abort: 0.0
+    contested: 0.0
     copy: 0.0
     delete: 1.0
     list: 1.0
   object_size: 40KiB
   part_size: 100KiB
+  page: 1000
   versioning: false
   delete_all: true
 faults: []

@@ -111,7 +111,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -137,6 +139,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 4MiB
   placement: pangu
   lease: 800ms
@@ -166,7 +172,7 @@ pangu:
     bandwidth: 800Mbit/s
     per_server: 2
     per_cluster: 1000
-    retry_after: 30s
+    retry_after: 300ms
     linger: 1m
   dataset:
     bytes: 64MiB
@@ -359,6 +365,19 @@ load:
   class: normal
   kind: write
   file_size: 4MiB
+- name: log
+  start: 0s
+  clients: 1
+  think: 150ms
+  ramp: 0s
+  stop: 12s
+  max_in_flight: 10000
+  class: normal
+  kind: append
+  record_size: 16KiB
+  files: 3
+  popularity:
+    kind: uniform
 - name: reads
   start: 0s
   clients: 1
@@ -390,6 +409,7 @@ load:
     stat: 0.5
     watch: 0.5
     ephemeral: 0.5
+    take: 0.0
   opens_late: false
 faults: []
 operations:
@@ -420,7 +440,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs:
     dayu.orders:
     - - kind: upgrade

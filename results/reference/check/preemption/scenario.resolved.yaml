@@ -556,6 +556,7 @@ check:
   - FX9
   - FX11
   - FX12
+  - FX20
   - G4
   - NW1
   - NW8

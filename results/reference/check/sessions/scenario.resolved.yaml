@@ -2,7 +2,7 @@ name: check-sessions
 question: Does a client that goes from server to server ever see a state older than it has seen before?
 description: 'For `feitian check`: three servers and six clients that read from the server they are connected to,
   and watch nothing, over connections that lose, delay and break; a server that is behind its leader answers whoever
-  comes to it.'
+  comes to it. They also take an ephemeral file from each other, and their sessions are short.'
 seed: 1
 runs: 1
 duration: 3500ms
@@ -110,6 +110,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 load:
 - name: ops
   start: 0s
@@ -129,6 +130,7 @@ load:
     stat: 0.0
     watch: 0.0
     ephemeral: 0.0
+    take: 1.0
   session: 300ms
   opens_late: false
 - name: after
@@ -149,6 +151,7 @@ load:
     stat: 0.5
     watch: 0.5
     ephemeral: 0.5
+    take: 0.0
   opens_late: false
 faults: []
 operations: []
@@ -173,7 +176,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs:
     nuwa.log.snapshot_every:
     - 4
