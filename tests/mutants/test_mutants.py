@@ -47,7 +47,6 @@ _FOUND_BY = {
     "OWN-248": 1, "OWN-252": 1, "DY-01": 12, "OWN-265": 3, "OWN-267": 1, "OWN-268": 3, "OWN-270": 3, "OWN-272": 1,
     "EC-01": 2, "OWN-19": 3, "OWN-81": 25, "NW-10": 1, "OWN-361": 2, "OWN-362": 1, "OWN-363": 2,
     "OWN-305": 1, "OWN-321": 2, "OWN-327": 1,
-    "EC-01": 2, "NW-10": 1, "OWN-361": 11, "OWN-362": 3, "OWN-363": 2,
     "PB-02": 10, "PB-03": 1, "PB-06": 1, "PB-08": 1, "PB-14": 1, "PB-29": 1,
 }  # fmt: skip
 #: Of each kind of oracle one, found in a second.
