@@ -133,7 +133,7 @@ class HealthyOnesGoOn(Invariant):
         instance = piece.rpartition("/")[0]
         if (fact.app, instance) in self._done or (fact.app, fact.unit) in self._streams:
             return True
-        if self._taken_back.get((fact.app, fact.unit, fact.machine)):
+        if self._taken_back.get((fact.app, fact.unit, fact.machine)) or fact.machine in self._drained:
             return True
         return any(name[1] == fact.app and other.rpartition("/")[0] == instance for name, other in self._busy.items())
 
