@@ -98,7 +98,7 @@ class FuxiCell:
         self._sim.emit(WorkersStatus(TUBO_ROLE, MASTER_ROLE, up, config.heartbeat.every, config.heartbeat.timeout))
         disabled = " ".join([one.name for one in known if one.why == "marks" or self._is_ill_by_launches(one)])
         drained = " ".join([one.name for one in known if one.drained])
-        self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain))
+        self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain + config.grace))
 
     def _is_ill_by_launches(self, machine: MachineState) -> bool:
         disks = self._datacenter.machine(machine.name).disks

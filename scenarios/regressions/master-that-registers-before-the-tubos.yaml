@@ -38,6 +38,7 @@ fuxi:
   call: 500ms
   retry: 200ms
   drain: 500ms
+  grace: 500ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {cores: 0.5, start: 100ms, attempts: 30}
   tubo: {process_start: 100ms, patience: 3s}

@@ -205,7 +205,7 @@ fuxi:
   offer: 880us
   message: 20us
   decisions_at_once: 4
-  grace: 15s
+  grace: 500ms
   call: 500ms
   retry: 200ms
   watch: 5m
