@@ -381,6 +381,12 @@ class Master:
         clone = self.context.repair.done(asked.chunk, failed=not arrived, at_fault=at_fault)
         if clone is None:
             return []
+        if arrived and not self.context.view.alive[clone.target]:
+            # No replica on a dead server counts. If the server comes back, it reports this one with the others.
+            self._try_later(clone.chunk, clone.queued_ns, now_ns)
+            return [
+                Emit(RepairFailed(clone.chunk, self._name(clone.source), self._name(clone.target), "the target has died"))
+            ]
         if arrived:
             return self._arrived(clone, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"

@@ -1,0 +1,27 @@
+# yaml-language-server: $schema=../../feitian.schema.json
+extends: chunks.yaml
+name: check-reports
+question: Does the master keep good replicas when reports and answers of chunk servers come late?
+description: >-
+  For `feitian check`: the cell of `check/chunks.yaml` with four chunk servers, small chunks and frequent reports, of which none
+  is elided. In every seed some messages to and from the master come late. Only safety is judged.
+duration: 3s
+sample_every: 3s
+cluster: {racks: 4, machines_per_rack: 1}
+pangu:
+  chunk_size: 64KiB
+  report_every: 40ms
+  # While heartbeats are elided, so is a report that would tell nothing new when it leaves.
+  heartbeat: {elide: false}
+  dataset: {bytes: 256KiB, file_size: 128KiB}
+load:
+  - {kind: append, name: log, record_size: 16KiB, clients: 2, think: 20ms, stop: 2500ms}
+  - {kind: write, name: files, file_size: 96KiB, clients: 1, think: 50ms, stop: 2500ms}
+  - {kind: block-history, name: volumes, clients: 2, files: 2, file_size: 32KiB, turns: 12, operations: 3, think: 10ms, stop: 2500ms}
+faults:
+  - {kind: network-delay, at: 700ms, duration: 1500ms, delay: 60ms, share: 0.1, target: {leader: pangu.master}}
+check:
+  keep_faults: true
+  faults_until: 2200ms
+  converge: 500ms
+  invariants: [PG2, PG2F, PG5, PG6, PG7, PG8T, PG10, PG12, PG14, PG21, PG22, PG23, G4]
