@@ -186,7 +186,7 @@ MUTANTS = (
     _m("PB-10", "a clone that fails keeps the space that was reserved for it", "HDFS-16633",
        ("PG30",), _reserved_space_is_kept, _CHUNKS),
     _m("PB-11", "a report that is older than a chunk's last change condemns its replica", "HDFS-16987",
-       ("PG10",), _old_report_is_believed, "scenarios/check/blocks.yaml", "network"),
+       ("PG10",), _old_report_is_believed, "scenarios/check/reports.yaml"),
     _m("PB-12", "a drain ends while the server has replicas of open chunks", "HDFS-17658",
        ("PG10", "PG3"), _drain_overlooks_open_chunks, _OPERATIONS),
     _m("PB-13", "a degraded read decodes another part of the stripe than was asked for", "Ceph #58749",
