@@ -33,7 +33,7 @@ class HealthyOnesGoOn(Invariant):
 
     # Reasons
 
-    @on("fuxi.job_ended")
+    @on("fuxi.job_ended", "fuxi.job_stop_asked")
     def _job_over(self, now_ns: int, fact: Any) -> None:
         self._over[fact.job] = None
 

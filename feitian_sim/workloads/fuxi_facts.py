@@ -37,6 +37,14 @@ class TraceNoted(Fact):
     rows: int
 
 
+@fact("fuxi.job_stop_asked")
+class JobStopAsked(Fact):
+    """The user of a job asks for its stop, since its time limit is over."""
+
+    load: str
+    job: str
+
+
 @fact("fuxi.job_refused")
 class JobRefused(Fact):
     """The FuxiMaster refused a job; ``why`` is the reason."""

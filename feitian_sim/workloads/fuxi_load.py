@@ -19,7 +19,7 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.custom_jobs import OwnJob
 from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
-from feitian_sim.workloads.fuxi_facts import JobRefused, LoadAccount, TraceDropped, TraceNoted, TraceRead
+from feitian_sim.workloads.fuxi_facts import JobRefused, JobStopAsked, LoadAccount, TraceDropped, TraceNoted, TraceRead
 from feitian_sim.workloads.job_client import JobClient, JobTaker
 from feitian_sim.workloads.job_templates import JobChoice, JobFile, PaperJob, SortJob
 from feitian_sim.workloads.load_driver import Ended, Pace
@@ -88,6 +88,7 @@ class Submissions:
 
     def _stop(self, client: JobClient, app: str) -> None:
         if app in self._kept:
+            self._sim.emit(JobStopAsked(self._name, app))
             client.stop(app, lambda _: None)
 
     def _ended(self, app: str, ended: Ended, status: object) -> None:
