@@ -107,6 +107,10 @@ class ReplicaTracker:
         effects += [context.drop(other, (chunk,)) for chunk, other in exchanged.items()]
         not_needed = np.array([chunk for chunk in surplus.tolist() if chunk not in exchanged], dtype=np.int64)
         drop = np.sort(np.concatenate([stale, not_needed]))
+        if len(drop) and (is_cloned := np.isin(drop, context.repair.coming_to(server))).any():
+            # This answer may arrive after the clone is stored, and would hit that.
+            context.orphans.add(server, drop[is_cloned].tolist(), now_ns)
+            drop = drop[~is_cloned]
         return [*effects, Reply(ticket, HoldingsRead(drop, context.incarnation, read))]
 
     def _without_coming(self, report: Holdings) -> Holdings:
