@@ -311,8 +311,10 @@ class BlockRequests:
     def _told(self, chunk: int) -> OpenChunk | Failed:
         context, table = self._context, self._context.state.chunks
         members, holders = table.blocks[chunk].servers, context.locations.servers(chunk)
-        servers = tuple([server for server in members if server in holders])
-        if len(servers) < self._least:
-            return Failed(f"chunk {chunk} has {len(servers)} replicas, and {self._least} are needed", final=False)
+        known = sum(server in holders for server in members)
+        if known < self._least:
+            return Failed(f"chunk {chunk} has {known} replicas, and {self._least} are needed", final=False)
         joining = tuple([server for server in self._granted[chunk] if server not in holders])
+        # Also those that were declared dead during the round: they have the version, and count again when they return.
+        servers = tuple([server for server in members if server not in joining])
         return OpenChunk(chunk, int(table.versions[chunk]), int(table.lengths[chunk]), servers, joining)

@@ -1,0 +1,84 @@
+name: dead-replica-takes-the-version
+question: Does a client write to every replica that has taken the version, also one that was declared dead meanwhile?
+seed: 57
+duration: 11s
+sample_every: 11s
+cluster:
+  racks: 4
+  machines_per_rack: 2
+  machine: {cores: 8, memory: 32GiB, disks: 1, disk: ssd-1tb, nic: 10Gbit/s}
+  network: {kind: tree, oversubscription: 4, stall_timeout: 500ms}
+  clients: {machines: 4}
+kuafu: {keepalive: 500ms, retransmit: 20ms}
+nuwa:
+  servers: 3
+  session: 800ms
+  request_deadline: 200ms
+  retry: 30ms
+  longest_retry: 150ms
+  log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
+pangu:
+  masters: 3
+  replicas: 3
+  chunk_size: 64KiB
+  lease: 500ms
+  report_every: 1500ms
+  scrub: {every: 1500ms}
+  election: {session: 800ms, retry: 100ms}
+  heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
+  repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 1MB/s}
+  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  dataset: {bytes: 1MiB, file_size: 128KiB}
+  writer_lease: 400ms
+  block_file: {slow_after: 150ms}
+load:
+- {kind: write, name: files, file_size: 96KiB, clients: 1, think: 400ms, stop: 7s}
+- kind: block-history
+  name: volumes
+  clients: 4
+  files: 2
+  file_size: 96KiB
+  turns: 40
+  operations: 12
+  think: 5ms
+  leave: 50%
+  away: {kind: uniform, low: 100ms, high: 800ms}
+  stop: 5s
+- {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, turns: 3, start: 7s}
+check:
+  profile: none
+  faults_until: 2500ms
+  converge: 4s
+  budget: {servers_down: 1, disks_lost: 0, replicas: 3}
+  ties: true
+  liveness:
+    after: 2500000us
+    core: [r0/m1, r1/m0, r1/m1, r2/m0, r3/m0, r3/m1, clients/m0, clients/m1, clients/m2, clients/m3]
+    elide: true
+faults:
+- kind: machine-crash
+  at: 405583us
+  duration: 50734us
+  target: {machine: r0/m0}
+- kind: process-crash-at
+  at: 714326us
+  duration: 1711504us
+  restart_after: 74170us
+  point: before-sync
+  machine: false
+  count: 2
+  target: {leader: nuwa.server}
+- kind: network-duplicate
+  at: 1840446us
+  duration: 659554us
+  share: 0.033
+  after: 85865us
+  target: {role: pangu.master, mode: all}
+- kind: network-clog
+  at: 1463286us
+  duration: 504466us
+  target: {machine: r2/m1}
+- kind: process-pause
+  at: 513496us
+  duration: 1564499us
+  target: {role: pangu.chunkserver, machine: r1/m0}
