@@ -71,7 +71,10 @@ class Cloning:
         address_of: Callable[[int], str],
         fence: Fence,
         blocks: BlockReplicas,
+        on_stored: Callable[[int], object],
     ) -> None:
+        """``on_stored(epoch)``: a clone that the master of this epoch has ordered is stored."""
+        self._on_stored = on_stored
         self._endpoint = endpoint
         self._owner = endpoint.owner
         self._keeper = keeper
@@ -144,6 +147,7 @@ class Cloning:
         self._keeper.put_clone(order.chunk, pulled.version, room.disk, pulled.extents, pulled.crc)
         self._tell(order, pulled, room.took_ns)
         call.reply(Cloned(order.chunk, pulled.version, pulled.length_bytes))
+        self._on_stored(order.epoch)
 
     def _fail(self, call: IncomingCall, reason: str, *, damaged: bool = False) -> None:
         room = self._rooms.pop(call.message.chunk, None)

@@ -154,7 +154,7 @@ class ChunkServer:
             self._commits,
             self._found_damaged,
         )
-        self._cloning = Cloning(endpoint, keeper, config, self._address_of, self._fence, self._blocks)
+        self._cloning = Cloning(endpoint, keeper, config, self._address_of, self._fence, self._blocks, self._cloned)
         self._coding: StripeCoding | None = None
         if config.code is not None:
             self._coding = StripeCoding(endpoint, self._datacenter, keeper, config, self._address_of, self._fence)
@@ -342,8 +342,19 @@ class ChunkServer:
             phase_ns = int(self._sim.stream("pangu.report", self._machine.name).at(0) * every_ns)
             self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._periodic_report)
 
+    def _cloned(self, epoch: int) -> None:
+        """A clone is stored. If its master has a successor, that one must not wait for the next report to hear of it."""
+        known_to = self._registration.known_to
+        if not known_to:
+            self.process.later(self._config.heartbeat.every, self._cloned, epoch)
+        elif known_to != epoch:
+            self._report()
+
     def _periodic_report(self) -> None:
         self._is_reporting = False
+        self._report()
+
+    def _report(self) -> None:
         if self._registration.known_to:
             report = self._holdings(False, *self.keeper.changed_since(self._reported))
             if self._hearts.is_elided(self._registration) and self._masters.knows(report):
