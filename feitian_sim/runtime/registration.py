@@ -110,13 +110,14 @@ class WorkerRegistration:
 
     def report(self, message: object, on_lost: Callable[[], object] = lambda: None) -> None:
         """Send a message whose answer is that of a registration. ``on_lost()``: a later report was not answered."""
+        sent_ns = self._process.machine.sim.now
 
         def answered(reply: Any) -> None:
             self._is_registering = False
             epoch = self._worker.registered(reply)
             if epoch:
                 self.known_to = epoch
-                self._hearts.answered(self)
+                self._confirmed(sent_ns)
 
         def failed(_: CallError) -> None:
             # The next heartbeat finds out whether to register again.
@@ -145,16 +146,23 @@ class WorkerRegistration:
     def beat(self) -> None:
         """Send one explicit heartbeat; a server that no leader knows registers instead."""
         if self.known_to:
-            self.finder.call(self._worker.heartbeat(), self._deadline_ns, self._beat_answered)
+            self.finder.call(
+                self._worker.heartbeat(), self._deadline_ns, partial(self._beat_answered, self._process.machine.sim.now)
+            )
         else:
             self.register()
 
-    def _beat_answered(self, reply: Any) -> None:
+    def _beat_answered(self, sent_ns: int, reply: Any) -> None:
         epoch = self._worker.epoch_in(reply)
         if epoch and epoch == self.known_to:
-            self._hearts.answered(self)
+            self._confirmed(sent_ns)
         else:
             self.register()
+
+    def _confirmed(self, sent_ns: int) -> None:
+        """The leader knew this incarnation when it answered. After a pause that is too long ago to elide heartbeats."""
+        if self._process.machine.sim.now - sent_ns <= self._deadline_ns:
+            self._hearts.answered(self)
 
     def elide(self, elided: bool) -> None:
         """Its heartbeats need no event from now on, or are sent again."""
