@@ -72,7 +72,8 @@ class CommandsAreAsSent(Invariant):
 
     @on("nuwa.applied")
     def _applied(self, now_ns: int, fact: Any) -> None:
-        if not fact.sequence:
+        # An attacker's write has no client and no session.
+        if not fact.sequence or fact.error == "session-expired":
             return
         self.evaluated += 1
         found, sent = _change_of(fact), self._sent.get((fact.session, fact.sequence), "nothing")
