@@ -341,6 +341,7 @@ class CommandsOnce(Invariant):
 
     id = "NW12"
     needs = ("nuwa",)
+    surely_with = ("nuwa-history",)
     claim = "a repeated command gets the answer of the first time, at every server and after every restart"
 
     def __init__(self) -> None:

@@ -206,6 +206,8 @@ class FilesAreServedAgain(Invariant):
 
     id = "PG8L"
     needs = _PANGU
+    #: The files of other subsystems are judged by what these promise.
+    surely_with = ("read", "write", "append", "mix", "file-history")
     claim = "with a healthy core, new operations on files succeed"
     when: ClassVar[When] = "liveness"
 

@@ -221,6 +221,7 @@ class SnapshotsAreOfOneInstant(Invariant):
 
     id = "EC5"
     needs = _ECS
+    surely_with = _LOADS
     claim = "a disk from a snapshot has the blocks that its source had at one instant while the snapshot was made"
 
     def __init__(self) -> None:

@@ -30,6 +30,7 @@ class DeletedSpaceComesBack(Invariant):
 
     id = "OS3"
     needs = ("object-history",)
+    surely_with = ("object-deletion",)
     claim = "with a healthy core, no file of OSS is left when all buckets have been deleted for the bound"
     when: ClassVar[When] = "liveness"
 

@@ -8,8 +8,8 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
 
 _FUXI = ("fuxi",)
-#: Loads that request more than the cell has; services may get all that they request.
-_RIVALS = ("fuxi-jobs", "fuxi-trace")
+#: With quota groups, applications compete for the cell; without them they may get all that they request.
+_RIVALS = ("fuxi-groups",)
 #: A process: machine, application, unit, number.
 Name = tuple[str, str, int, int]
 

@@ -377,6 +377,7 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     configs = scenario.configured()
     there = [one for one in scenario.subsystems if one.name in configs]
     features = [feature for one in there for feature in one.features(configs[one.name], configs)]
+    features += [feature for load in scenario.load for feature in getattr(load, "features", ())]
     # By the names of subsystems, features and kinds of load an invariant knows whether it has anything to judge.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
     if scenario.operations:

@@ -229,6 +229,11 @@ class ObjectHistoryLoad(HistoryLoad):
         "oss.space.collect_after and collect_every together.",
     )
 
+    @property
+    def features(self) -> tuple[str, ...]:
+        """See :class:`Load`."""
+        return ("object-deletion",) if self.delete_all else ()
+
     def key(self, number: int) -> str:
         """The name of an object."""
         return f"o{number}"

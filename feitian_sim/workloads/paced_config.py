@@ -46,6 +46,11 @@ class Load(StrictModel):
     )
     start: Duration = Field(default=written("0s"), description="Start time. Default 0s.")
 
+    @property
+    def features(self) -> tuple[str, ...]:
+        """Names of what it does beyond every load of its kind, for invariants that judge only that."""
+        return ()
+
 
 class PacedLoad(Load):
     """Base class of loads with clients: open or closed, and when they end."""

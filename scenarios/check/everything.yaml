@@ -52,6 +52,7 @@ ace:
       instances: 2
       pages:
         read: {steps: [{kind: get-object, bucket: pictures, objects: 5}, {kind: compute, time: 10ms}]}
+        buy: {steps: [{kind: compute, time: 10ms}], sends: true}
       versions:
         - {version: '1.0', start: 100ms}
         - {version: '1.1', start: 100ms}
@@ -80,5 +81,12 @@ load:
       join: SELECT c.region, count(*) AS sales FROM sales s JOIN shops c ON s.shop = c.shop GROUP BY c.region ORDER BY c.region
       items: SELECT item, sum(quantity) AS items FROM sales GROUP BY item
   - {kind: nuwa-history, name: files, clients: 2, operations: 20, files: 2, think: 400ms}
+  # When all must work again.
+  - {kind: web, name: late-users, application: app, start: 32s, stop: 34s, arrival: {kind: poisson, rate: 3/s}, visit: 2, think: 100ms, patience: 4s, processes: 1}
+  - {kind: rds-bank, name: late-bank, database: bank, clients: 1, operations: 3, think: 50ms, start: 32s}
+  - {kind: table-history, name: late-rows, clients: 1, operations: 4, files: 2, groups: 1, think: 50ms, start: 32s}
+  - {kind: object-history, name: late-objects, clients: 1, operations: 3, files: 1, think: 50ms, start: 32s, ratios: {upload: 0}}
+  - {kind: odps-queries, name: late-queries, clients: 1, start: 32s, limit: 1, queries: {count: SELECT count(*) AS shops FROM shops}}
+  - {kind: nuwa-history, name: late-files, clients: 1, operations: 5, files: 1, think: 50ms, start: 32s, ratios: {watch: 8, create: 4}}
 
 check: {faults_until: 18s, converge: 14s}

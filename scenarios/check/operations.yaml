@@ -73,6 +73,7 @@ load:
   - {kind: write, name: files, file_size: 4MiB, clients: 1, think: 500ms, stop: 12s}
   - {kind: append, name: log, record_size: 16KiB, files: 3, clients: 1, think: 150ms, stop: 12s}  # open chunks on drained servers
   - {kind: read, name: reads, read_size: 1MiB, clients: 1, think: 500ms, stop: 12s}
+  - {kind: read, name: after, read_size: 1MiB, clients: 1, think: 500ms, start: 25s, stop: 28s}
   - {kind: nuwa-history, name: ops, clients: 2, operations: 20, files: 3, think: 500ms}
 
 check:

@@ -72,7 +72,12 @@ load:
     limit: 12
     jobs:
       - {job: {kind: dag, name: left, tasks: {do: {package: left, instances: 14, time: {kind: exponential, mean: 120ms}, resources: {cpu: 1, memory: 1GB}}}}}
-      - {job: {kind: dag, name: right, tasks: {do: {package: right, instances: 14, time: {kind: exponential, mean: 120ms}, resources: {cpu: 1, memory: 1GB}}}}}
+      - job:
+          kind: dag
+          name: right
+          tasks:
+            do: {package: right, instances: 14, time: {kind: exponential, mean: 120ms}, resources: {cpu: 1, memory: 1GB}}
+            sum: {package: left, instances: 1, time: 50ms, after: {do: {pattern: none}}, resources: {cpu: 1, memory: 1GB}}
 
 check:
   profile: swarm

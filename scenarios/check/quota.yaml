@@ -41,6 +41,7 @@ fuxi:
   disable: {marks: 2, share: 0.25, back_after: 1s}
   jobs:
     snapshot_every: 50ms
+    batch: 2s  # as all times here, shorter than check.converge: a first worker may get half of a task
     attempts: 40
     adopt_within: 600ms
     blacklist: {task_after: 2, most: 25%}
@@ -88,7 +89,8 @@ load:
           name: back
           group: blue
           tasks:
-            work: {instances: 12, time: {kind: exponential, mean: 250ms}, resources: {cpu: 1, memory: 2GB}}
+            work: {instances: 12, time: {kind: uniform, low: 20ms, high: 480ms}, resources: {cpu: 1, memory: 2GB}}
+            sum: {instances: 1, time: 50ms, after: {work: {pattern: none}}, resources: {cpu: 1, memory: 1GB}}
 
 check:
   profile: swarm

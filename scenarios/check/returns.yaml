@@ -43,6 +43,7 @@ pangu:
 
 load:
   - {kind: append, name: log, record_size: 64KiB, clients: 4, think: 10ms, stop: 2500ms}
+  - {kind: write, name: after, file_size: 64KiB, clients: 1, think: 300ms, start: 7500ms, stop: 8200ms}
 
 check:
   profile: swarm

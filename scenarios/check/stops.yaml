@@ -11,7 +11,7 @@ duration: 8s
 sample_every: 8s
 cluster: {machine: {cores: 2}}
 fuxi:
-  schedule: {adjust_every: 100ms}
+  schedule: {adjust_every: 100ms, groups: [{name: blue, minimum: 60%, maximum: 90%}]}
   jobs: {backup: {enabled: false}}
 load:
   - kind: fuxi-jobs
