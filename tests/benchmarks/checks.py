@@ -12,12 +12,12 @@ from feitian_sim.scenario import load
 from tests.benchmarks.line import Line
 
 SCENARIOS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
-ROUNDS = 5
+ROUNDS = 3
 
 
 def lines() -> Iterator[Line]:
     """The check of coordination, and that of the whole platform."""
-    for name, seeds, aim in (("nuwa", 60, 30.0), ("platform", 2, 0.5)):
+    for name, seeds, aim in (("nuwa", 60, 40.0), ("platform", 8, 1.0)):
         per_s, events = rate(name, seeds)
         yardstick = f"processor time, {events} events a seed"
         yield Line(f"check/{name}: seeds per CPU second", per_s, "1/s", yardstick, at_least=aim)
