@@ -13,11 +13,11 @@ _REPAIRS = (
     "shorter than a second, or add a machine-crash that lasts longer than both"
 )
 _SURPLUS = f"{_REPAIRS}; it must come back after the repair"
-_CODED = "chunks must be coded during the run: write whole stripes early, and shorten the wait of pangu.code"
+_CODED = "chunks must be coded during the run: write whole stripes early"
 _JOBS = "add a load of kind fuxi-jobs whose jobs end within the run"
 _ROLLOUT = "add a rollout to the section dayu that ends within the run"
 _WATCHES = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
-_PACKAGES = "give the jobs a package, and keep packages in Pangu (fuxi.packages)"
+_PACKAGES = "declare fuxi.packages, and give the tasks of a job one of them"
 _INSTANCES = "add a load of kind ecs-instances whose instances use their disks"
 _QUERIES = "add a load of kind odps-queries whose statements run as jobs and write tables"
 
@@ -31,6 +31,8 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         **dict.fromkeys(("FX15", "FX16"), _PACKAGES),
         **dict.fromkeys(("EC1", "EC2", "EC3", "EC4", "EC6", "EC7", "EC8", "EC9", "EC10"), _INSTANCES),
         **dict.fromkeys(("OD1", "OD2", "OD3", "OD4"), _QUERIES),
+        "PG3c": "a chunk server must stay cut off in the second phase: allow check.budget.servers_down: 1",
+        "OS3": "all buckets must be deleted check.converge before the end: set delete_all in every object-history load",
         "G2": "messages must be lost or delayed: choose a profile with network faults",
         "G3": "a server must hold requests: give the rpc load more clients, or a smaller kuafu.inbox",
         "NW2R": "a member of a replicated log must restart: choose the profile swarm or crash-heavy",
@@ -85,5 +87,5 @@ def remedy(invariant: Invariant) -> str:
         return _REMEDIES[invariant.id]
     of = f" of {' or '.join(invariant.needs)}" if invariant.needs else ""
     if invariant.when == "liveness":
-        return f"the work{of} must go on after check.faults_until, and the run must last check.converge longer"
+        return f"work{of} must begin after check.faults_until + check.converge: add a load that starts then"
     return f"more work{of} must happen within the run: it judges the facts {', '.join(invariant.hears())}"
