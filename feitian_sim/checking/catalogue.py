@@ -104,7 +104,7 @@ from feitian_sim.checking.rpc import (
 from feitian_sim.checking.schedule_bounds import bound_invariants
 from feitian_sim.checking.service_discovery import FoundAgain, NobodyDeadIsListed
 from feitian_sim.checking.services import PartitionsAreServed, RequestsAreAnswered, WorkersAreReplaced
-from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeNeverGoesBack
+from feitian_sim.checking.simulation import DeadIsDead, EverythingEnds, TimeGoesOn, TimeNeverGoesBack
 from feitian_sim.checking.tenants import RefusalsCome, RefusalsLeaveNothing, VacatingEnds, WrongRequestsAreRefused
 from feitian_sim.checking.worker_stops import StoppedWorkersStayAway
 
@@ -125,6 +125,7 @@ def _all(config: CheckConfig) -> list[Invariant]:
     tree, installed = TreeIsAsCommanded(), VersionsAreInstalled()
     found: list[Invariant] = [
         TimeNeverGoesBack(),
+        TimeGoesOn(),
         DeadIsDead(),
         EverythingEnds(),
         OneFate(config),

@@ -26,6 +26,24 @@ class TimeNeverGoesBack(Invariant):
         self._last_ns = now_ns
 
 
+class TimeGoesOn(Invariant):
+    """G8: a livelock without any delay would keep a check in one seed for ever."""
+
+    id = "G8"
+    is_built_on = True
+    claim = "no loop of events runs for ever within one instant"
+
+    @on("kernel.time_stood_still")
+    def _stood(self, now_ns: int, fact: Any) -> None:
+        # Also where only other invariants are asked for: the run could not reach them.
+        self.is_judging = True
+        self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not go on")
+
+    def at_end(self, now_ns: int) -> None:
+        """The run has come to its end."""
+        self.evaluated += 1
+
+
 class DeadIsDead(Invariant):
     """G4: a dead incarnation sends, applies and writes nothing."""
 

@@ -20,7 +20,7 @@ from simpy.events import NORMAL, URGENT, Event, EventPriority
 
 from feitian_sim.kernel.event_queue import EventQueue
 from feitian_sim.kernel.event_trace import EventHash, EventRecorder, Note
-from feitian_sim.kernel.facts import Fact, FactBus
+from feitian_sim.kernel.facts import Fact, FactBus, fact
 from feitian_sim.kernel.owner import Owner
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.random_tie_queue import TieQueue
@@ -34,6 +34,17 @@ R = TypeVar("R")
 LATE = 2
 #: Events between two checks of the queue's bucket widths.
 _BATCH = 512
+#: After so many events of one instant, time is said to stand still.
+_MANY_AT_AN_INSTANT = 200_000
+
+
+@fact("kernel.time_stood_still", canonical=False, detail=True)
+class TimeStoodStill(Fact):
+    """This number of events have run at the present instant, and there are more."""
+
+    events: int
+
+
 #: New objects between two collections, and collections between those of older objects. Measured: of 800,000 new objects
 #: 1,900 were in cycles.
 _GC_THRESHOLDS = (1_000_000, 20, 20)
@@ -272,6 +283,7 @@ class Simulation(simpy.Environment):
         """Process ``most`` events (all when negative)."""
         events = self._events
         pop, refill, note = events.ready.pop, events.refill, self._note
+        instant_ns, at_instant = -1, 0
         while most:
             batch = _BATCH if most < 0 else min(most, _BATCH)
             taken = skipped = 0
@@ -323,6 +335,10 @@ class Simulation(simpy.Environment):
                 self.event_count += taken - skipped
                 # Also when the run stops here: a run that stops for each sample hardly ever ends a batch.
                 events.relax(taken, skipped)
+            instant_ns, at_instant = self.now, at_instant + taken - skipped if self.now == instant_ns else 0
+            if at_instant >= _MANY_AT_AN_INSTANT:
+                self.trace(TimeStoodStill, at_instant)
+                at_instant = 0
             if most > 0:
                 # A cancelled timer does not count as an event.
                 most -= taken - skipped

@@ -17,18 +17,19 @@ load:
     jobs:
       - job: &job
           kind: dag
-          name: low
+          name: middle  # the first, so that the oldest is not always the least urgent
           group: green
+          priority: 2
           tasks: {work: {instances: 8, time: {kind: uniform, low: 20ms, high: 480ms}, resources: {cpu: 1, memory: 1GB}}}
-      - job: {<<: *job, name: middle, priority: 2}
+      - job: {<<: *job, name: low, priority: 0}
       - job: {<<: *job, name: high, priority: 5}
-      - job: {<<: *job, name: wide, group: blue}
+      - job: {<<: *job, name: wide, group: blue, priority: 0}
   - kind: fuxi-jobs
     name: batches  # workers get many instances at once, which must be recalled when they are preempted
     clients: 1
     limit: 1
     jobs:
-      - job: {<<: *job, name: many, tasks: {work: {instances: 900, time: 10ms, resources: {cpu: 1, memory: 1GB}}}}
+      - job: {<<: *job, name: many, priority: 0, tasks: {work: {instances: 900, time: 10ms, resources: {cpu: 1, memory: 1GB}}}}
   - kind: fuxi-jobs
     name: stopped
     arrival: {kind: constant, rate: 2/s}

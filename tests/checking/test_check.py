@@ -15,7 +15,7 @@ from feitian_sim.experiments.check.run_trial import judge
 from feitian_sim.experiments.check.seed_search import hunt
 from feitian_sim.experiments.check.shrink import minimised
 from feitian_sim.experiments.check.trial import Arena
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load, load_text
 from feitian_sim.scenario.wiring import Platform
 from tests.mutants.mutant import planted
@@ -175,3 +175,12 @@ def test_what_is_not_needed_is_left_out(needed: list[int]):
 
     assert minimised(list(range(10)), fails) == needed
     assert max(asked) < 10
+
+
+def test_a_run_whose_time_stands_still_is_stopped():
+    def spin(sim: Simulation) -> None:
+        sim.call_later(0, spin, sim)
+
+    arena = Arena(load(_NUWA, ["check.invariants=[NW1]"]))
+    finding = judge(arena, arena.trial(0), lambda sim: sim.call_later(1000, spin, sim))
+    assert (finding.invariant, finding.time_ns) == ("G8", 1000)

@@ -178,8 +178,8 @@ def _switched_off_at_once(patch: Patch, hit: Hit) -> None:
 
 
 MUTANTS: tuple[Mutant, ...] = (
-    _m("OWN-260", "each controller decides alone, without the log", "generic", ("DY1", "DY4", "DY5"), _not_in_the_log,
-       _HERE),
+    _m("OWN-260", "each controller decides alone, without the log", "generic", ("DY1", "DY4", "DY5", "OP1"),
+       _not_in_the_log, _HERE),
     _m("OWN-261", "gates do not wait", "generic", ("DY5",), _gates_do_not_wait, _HERE),
     _m("OWN-262", "batches know no racks", "generic", ("DY2",), _racks_do_not_count, _HERE),
     _m("OWN-263", "who returns is restarted beside the batch", "found here, unplanted", ("DY2",), _everybody_has_a_turn, _HERE),
@@ -197,5 +197,6 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-271", "an old process that somebody has started is taken for the new one", "found here, unplanted",
        ("DY1", "DY3R", "DY5"), _what_runs_is_new, _HERE),
     _m("OWN-272", "the next controller does not go on", "generic", ("DY1",), _nobody_goes_on, _HERE),
-    _m("OWN-273", "a machine leaves before its data lives elsewhere", "generic", ("PG10",), _switched_off_at_once, _HERE),
+    _m("OWN-273", "a machine leaves before its data lives elsewhere", "generic", ("PG10", "DY1"), _switched_off_at_once,
+       _HERE),
 )  # fmt: skip

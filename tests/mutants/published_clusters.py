@@ -188,7 +188,7 @@ MUTANTS = (
     _m("PB-11", "a report that is older than a chunk's last change condemns its replica", "HDFS-16987",
        ("PG10",), _old_report_is_believed, "scenarios/check/reports.yaml"),
     _m("PB-12", "a drain ends while the server has replicas of open chunks", "HDFS-17658",
-       ("PG10", "PG3"), _drain_overlooks_open_chunks, _OPERATIONS),
+       ("PG10", "PG3", "G8"), _drain_overlooks_open_chunks, _OPERATIONS),
     _m("PB-13", "a degraded read decodes another part of the stripe than was asked for", "Ceph #58749",
        ("PG2",), _decoded_from_the_beginning, "scenarios/check/coding.yaml"),
     _m("PB-14", "an instance that is preempted counts as failed", "SPARK-8167",

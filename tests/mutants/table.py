@@ -109,8 +109,6 @@ EQUIVALENT: dict[str, str] = {
 
 #: Bugs that no check reports yet, and that are not known to be equivalent. They are hunted only when they are named.
 OPEN: dict[str, str] = {
-    "PB-12": "seed 0 never ends: with this bug the master ends rounds of a drain for ever within one instant, and no check "
-    "stops a run whose time stands still. PG10 has found it on an earlier state of the platform.",
     "PB-11": "no seed has yet let a report arrive after a later change of one of its counted replicas, not even with frequent, "
     "late reports that are not elided (check/reports). Perhaps the server's later answers cannot overtake it; that is not proven.",
 }
