@@ -505,6 +505,12 @@ ace:
           time: 10ms
         size: 30kB
         sends: false
+      buy:
+        steps:
+        - kind: compute
+          time: 10ms
+        size: 30kB
+        sends: true
     flavour: small
     threads: 4
     instances: 2
@@ -644,11 +650,13 @@ load:
     insert: 1.0
     upload: 1.0
     abort: 0.0
+    contested: 0.0
     copy: 0.0
     delete: 1.0
     list: 1.0
   object_size: 40KiB
   part_size: 100KiB
+  page: 1000
   versioning: false
   delete_all: false
 - name: queries
@@ -685,6 +693,116 @@ load:
     stat: 0.5
     watch: 0.5
     ephemeral: 0.5
+    take: 0.0
+  opens_late: false
+- name: late-users
+  start: 32s
+  kind: web
+  application: app
+  arrival:
+    kind: poisson
+    rate: 3.0/s
+  crowds: []
+  pages: {}
+  visit: 2.0
+  think: 100ms
+  users: 10000
+  items: 1000
+  popularity:
+    kind: zipf
+    exponent: 0.99
+  patience: 4s
+  stop: 34s
+  processes: 1
+  max_in_flight: 10000
+- name: late-bank
+  start: 32s
+  kind: rds-bank
+  database: bank
+  clients: 1
+  operations: 3
+  think: 50ms
+  read: 1.0
+  transfer: 1.0
+  read_replica: 0.0
+  most: 5
+- name: late-rows
+  start: 32s
+  clients: 1
+  operations: 4
+  until_answered: false
+  files: 2
+  think: 50ms
+  kind: table-history
+  ratios:
+    get: 4.0
+    put: 3.0
+    update: 0.0
+    insert: 1.0
+    swap: 2.0
+    delete: 1.0
+    pair: 1.0
+    scan: 1.0
+    batch: 0.0
+  groups: 1
+  row_size: 1kB
+- name: late-objects
+  start: 32s
+  clients: 1
+  operations: 3
+  until_answered: false
+  files: 1
+  think: 50ms
+  kind: object-history
+  ratios:
+    get: 4.0
+    part: 0.0
+    head: 0.0
+    put: 3.0
+    insert: 1.0
+    upload: 0.0
+    abort: 0.0
+    contested: 0.0
+    copy: 0.0
+    delete: 1.0
+    list: 1.0
+  object_size: 40KiB
+  part_size: 100KiB
+  page: 1000
+  versioning: false
+  delete_all: false
+- name: late-queries
+  start: 32s
+  clients: 1
+  ramp: 0s
+  limit: 1
+  max_in_flight: 10000
+  kind: odps-queries
+  project: default
+  queries:
+    count: SELECT count(*) AS shops FROM shops
+  only: []
+  order: in-turn
+  keep: 1000
+- name: late-files
+  start: 32s
+  clients: 1
+  operations: 5
+  until_answered: false
+  files: 1
+  think: 50ms
+  kind: nuwa-history
+  ratios:
+    put: 4.0
+    cas: 1.0
+    create: 4.0
+    delete: 0.5
+    fresh: 3.0
+    get: 1.0
+    stat: 0.5
+    watch: 8.0
+    ephemeral: 0.5
+    take: 0.0
   opens_late: false
 faults: []
 operations: []

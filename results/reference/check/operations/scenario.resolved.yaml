@@ -391,6 +391,19 @@ load:
   over: dataset
   popularity:
     kind: uniform
+- name: after
+  start: 25s
+  clients: 1
+  think: 500ms
+  ramp: 0s
+  stop: 28s
+  max_in_flight: 10000
+  class: normal
+  kind: read
+  read_size: 1MiB
+  over: dataset
+  popularity:
+    kind: uniform
 - name: ops
   start: 0s
   clients: 2

@@ -110,7 +110,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -136,6 +138,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 4MiB
   placement: pangu
   lease: 500ms
@@ -200,6 +206,7 @@ fuxi:
   retry: 100ms
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 0B
@@ -388,6 +395,38 @@ load:
           failures: 0.0
           priority: null
           program: null
+        sum:
+          instances: 1
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after:
+            do:
+              mode: barrier
+              pattern: none
+          input: null
+          time: 50ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: left
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
   order: in-turn
 faults: []
 operations: []
@@ -398,7 +437,9 @@ check:
   budget:
     servers_down: 0
     disks_lost: 1
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

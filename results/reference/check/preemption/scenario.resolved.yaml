@@ -240,10 +240,10 @@ load:
   - weight: 1.0
     job:
       kind: dag
-      name: low
+      name: middle
       user: user
       group: green
-      priority: 0
+      priority: 2
       tasks:
         work:
           instances: 8
@@ -280,10 +280,10 @@ load:
   - weight: 1.0
     job:
       kind: dag
-      name: middle
+      name: low
       user: user
       group: green
-      priority: 2
+      priority: 0
       tasks:
         work:
           instances: 8

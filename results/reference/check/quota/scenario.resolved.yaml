@@ -110,6 +110,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 fuxi:
   masters: 2
   session: 800ms
@@ -123,6 +124,7 @@ fuxi:
   retry: 100ms
   watch: 5m
   watch_margin: 1s
+  drain: 10m
   resources:
     reserved_cores: 0.0
     reserved_memory: 0B
@@ -177,7 +179,7 @@ fuxi:
     snapshot_every: 50ms
     attempts: 40
     decision_cost: 25us
-    batch: 30s
+    batch: 2s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s
@@ -391,8 +393,41 @@ load:
           after: {}
           input: null
           time:
-            kind: exponential
-            mean: 250ms
+            kind: uniform
+            low: 20ms
+            high: 480ms
+          times: []
+          rate: null
+          sort: null
+          output:
+            to: local
+            bytes: 0B
+            ratio: 0.0
+            path: ''
+          workers: null
+          threads: false
+          package: ''
+          memory_used: null
+          normal_runtime: 0s
+          backup: null
+          failures: 0.0
+          priority: null
+          program: null
+        sum:
+          instances: 1
+          resources:
+            cpu: 1.0
+            memory: 1GB
+            storage: 0B
+            virtual: {}
+            gpu: null
+            gpu_model: null
+          after:
+            work:
+              mode: barrier
+              pattern: none
+          input: null
+          time: 50ms
           times: []
           rate: null
           sort: null
@@ -420,7 +455,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

@@ -109,7 +109,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -135,6 +137,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -200,6 +206,16 @@ load:
   files: 1
   popularity:
     kind: uniform
+- name: after
+  start: 7500ms
+  clients: 1
+  think: 300ms
+  ramp: 0s
+  stop: 8200ms
+  max_in_flight: 10000
+  class: normal
+  kind: write
+  file_size: 64KiB
 faults: []
 operations: []
 check:
@@ -209,7 +225,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []

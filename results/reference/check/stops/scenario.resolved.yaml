@@ -165,10 +165,6 @@ fuxi:
       minimum: 0.6
       maximum: 0.9
       users: []
-    - name: green
-      minimum: 0.4
-      maximum: 0.7
-      users: []
     fairness: fifo
     machine_choice: spread
     machine_wait: 0s
