@@ -119,14 +119,14 @@ def _drops_said_once(patch: Patch, hit: Hit) -> None:
 def _granted_before_the_log(patch: Patch, hit: Hit) -> None:
     run = LeaderTerm.run
 
-    def ran(self: LeaderTerm, effects: Any) -> None:
+    def ran(self: LeaderTerm, effects: Any, cause: Send | None = None) -> None:
         for effect in effects:
             order = effect.message if isinstance(effect, Send) else None
             if isinstance(order, NewVersion) and order.lease_until_ns and order.version > 1:
                 hit()
                 self._hold(effect)
             else:
-                run(self, [effect])
+                run(self, [effect], cause)
 
     patch.setattr(LeaderTerm, "run", ran)
 

@@ -315,7 +315,13 @@ MUTANTS: tuple[Mutant, ...] = (
         ("NW10a", "NW10", "NW10L"),
         _change_told_again,
     ),
-    _m("OWN-10", "a retry is sent as a new request", "FoundationDB, commit_unknown_result", ("NW6",), _retry_as_new),
+    _m(
+        "OWN-10",
+        "a retry is sent as a new request",
+        "FoundationDB, commit_unknown_result",
+        ("NW6", "NW19"),
+        _retry_as_new,
+    ),
     _m(
         "OWN-11",
         "watches are not registered at the next server",

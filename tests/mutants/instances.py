@@ -199,7 +199,7 @@ def _booted_before_the_log(patch: Patch, hit: Hit) -> None:
 MUTANTS: tuple[Mutant, ...] = (
     _m("EC-01", "a host that is cut off does not stop its instances", "CloudStack #2890, #2984", ("EC1", "EC2"),
        _lease_without_end, _HERE),
-    _m("EC-02", "an instance has the same boot number on its next host", "Nova, robustify-evacuate", ("EC1", "EC6", "EC7"),
+    _m("EC-02", "an instance has the same boot number on its next host", "Nova, robustify-evacuate", ("EC1", "EC6", "EC7", "EC5"),
        _same_boot_again, _HERE),
     _m("EC-03", "the switch of a migration is answered before it is in the log", "OpenNebula #7662", ("EC9", "EC1"),
        _switched_before_the_log, _HERE),

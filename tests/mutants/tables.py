@@ -246,7 +246,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-234", "rows are not found while they are flushed", "HBASE-2422", ("OT1",), _frozen_is_not_read, _TABLES),
     _m("OWN-235", "a compaction keeps the older of two rows", "generic", ("OT1",), _older_wins, _TABLES),
     _m("OWN-236", "a compaction drops a deletion too early", "generic", ("OT1",), _deletions_are_dropped, _TABLES),
-    _m("OWN-237", "a bloom filter denies keys that are there", "generic", ("OT1",), _filter_denies, _TABLES),
+    _m("OWN-237", "a bloom filter denies keys that are there", "generic", ("OT1", "TN1"), _filter_denies, _TABLES),
     _m(
         "OWN-238",
         "halves take the files of a split partition, and not its log",
@@ -256,7 +256,14 @@ MUTANTS: tuple[Mutant, ...] = (
         _TABLES,
     ),
     _m("OWN-239", "of two rows written together one is written", "generic", ("OT1",), _together_in_part, _TABLES),
-    _m("OWN-240", "an object's row is written without a look", "lost update", ("OS1",), _row_is_not_compared, _OBJECTS),
+    _m(
+        "OWN-240",
+        "an object's row is written without a look",
+        "lost update",
+        ("OS1", "OS3"),
+        _row_is_not_compared,
+        _OBJECTS,
+    ),
     _m(
         "OWN-241",
         "a condition holds before the bytes are written, and not after",
@@ -268,5 +275,5 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-242", "an upload is completed without its last part", "generic", ("OS1",), _last_part_is_missing, _OBJECTS),
     _m("OWN-243", "a list is that of a moment ago", "S3 before 2020", ("OS1",), _list_of_a_moment_ago, _OBJECTS),
     _m("OWN-244", "moving bytes brings a deleted object back", "generic", ("OS1",), _moved_without_a_look, _OBJECTS),
-    _m("OWN-245", "a condition on an object is not looked at", "generic", ("OS1",), _deleted_comes_back, _OBJECTS),
+    _m("OWN-245", "a condition on an object is not looked at", "generic", ("OS1", "TN1"), _deleted_comes_back, _OBJECTS),
 )
