@@ -28,6 +28,7 @@ cluster:
       rack: 10us
       local: 2us
       jitter: 2us
+    rate_delay: 0s
     stall_timeout: 6s
     switch_watts:
     - 184.0
@@ -80,6 +81,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -105,6 +107,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -159,7 +165,9 @@ pangu:
   snapshot_bytes_per_chunk: 64B
 load: []
 faults:
-- start: 0s
+- together: false
+  age: 0s
+  start: 0s
   jitter: 0s
   trace:
     format: hpc-alpine
