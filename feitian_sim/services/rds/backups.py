@@ -62,7 +62,8 @@ def restore_plan(
 ) -> tuple[FullBackup, list[ArchivedLog]]:
     """The backup and the archived records that give the state of an instant.
 
-    Raises :class:`RdsError` for an instant before the first backup, or after the last record that is archived.
+    Raises :class:`RdsError` for an instant before the first backup, in a gap of the archive, or after the last record
+    that is archived. A primary leaves a gap if it fails before it has archived records that its successor lacks.
     """
     backups = list(backups)
     if not backups:
@@ -81,6 +82,8 @@ def restore_plan(
             lsn = part.last_lsn
             if part.until_ns >= at_ns:
                 return backup, needed
+        if part.first_lsn > lsn + 1:
+            raise RdsError(INVALID_RESTORE_TIME, "Specified restore time is not valid: the archive has a gap there")
     raise NotArchivedYet(INVALID_RESTORE_TIME, "Specified restore time is not valid: the log is not archived up to it")
 
 
@@ -215,8 +218,9 @@ class _BackupWork:
         open_record = log.after(committed_lsn)
         until_ns = self._sim.now if open_record is None else open_record.time_ns - 1
         records = [one for one in records if one.lsn <= committed_lsn]
-        first_lsn = records[0].lsn if records else self._archived_lsn + 1
-        part = ArchivedLog(first_lsn, records[-1].lsn if records else self._archived_lsn, until_ns)
+        # A part without records says that nothing has committed since this one. It must not cover a gap.
+        last_lsn = records[-1].lsn if records else max(self._archived_lsn, committed_lsn)
+        part = ArchivedLog(records[0].lsn if records else last_lsn + 1, last_lsn, until_ns)
         size_bytes = max(1, sum([one.size_bytes for one in records]))
         content = _content_of(records_image(records), size_bytes)
         yield from self._objects.put(self._config.bucket, _log_name(self._database, part), content)
