@@ -61,6 +61,11 @@ class Checker:
         judging = [invariant for invariant in self.invariants if invariant.is_judging]
         return {one.id: one.evaluated for one in judging if one.evaluated or self._must_judge(one)}
 
+    def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
+        """As :attr:`evaluated`; also without those that have nothing to judge where only these faults are drawn."""
+        idle = [one.id for one in self.invariants if one.after_faults and set(one.after_faults).isdisjoint(fault_kinds)]
+        return {name: count for name, count in self.evaluated.items() if count or name not in idle}
+
     @property
     def applicable(self) -> Mapping[str, int]:
         """How often each invariant had something to judge; with those that need not have had anything."""

@@ -167,6 +167,7 @@ class ScrubFindsDamage(Invariant):
 
     id = "PG13"
     needs = _PANGU
+    after_faults = ("disk-bitrot", "disk-sector-error")
     claim = "rotten and unreadable replicas are found within one scrubbing period"
 
     def __init__(self) -> None:

@@ -74,6 +74,7 @@ class LogsSurviveRestarts(Invariant):
 
     id = "NW2R"
     needs = ("nuwa",)
+    after_faults = ("process-kill",)
     claim = "a member that restarts has every slot that it had accepted durably, or it does not vote any more"
 
     def __init__(self) -> None:

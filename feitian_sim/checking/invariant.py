@@ -65,6 +65,8 @@ class Invariant:
     needs: ClassVar[tuple[str, ...]] = ()
     #: With any of these there is certainly something to judge; empty: as ``needs``.
     surely_with: ClassVar[tuple[str, ...]] = ()
+    #: Kinds of faults, of which a check must draw one for there to be something to judge; empty: none is needed.
+    after_faults: ClassVar[tuple[str, ...]] = ()
     #: Whether other invariants use its state: then it handles facts even if it is not asked to judge.
     is_built_on: ClassVar[bool] = False
     #: The name of the method that handles each kind of fact; built once per class.

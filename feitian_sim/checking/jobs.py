@@ -184,6 +184,7 @@ class BadMachinesAreAvoided(Invariant):
 
     id = "FX10j"
     needs = JOBS
+    after_faults = ("process-launch-fail",)
     claim = "a job gives no instance to a machine on its blacklist"
 
     def __init__(self) -> None:

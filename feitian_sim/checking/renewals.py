@@ -88,6 +88,7 @@ class LeasesAreRenewed(Invariant):
 
     id = "RN1"
     needs = ("nuwa",)
+    surely_with = ("pangu", "fuxi")
     claim = "in a core that has been healthy for the bound, no lease, session or registration of a living process expires"
     when: ClassVar[When] = "liveness"
 

@@ -5,8 +5,8 @@ description: >-
   For `feitian check`: three masters and five chunk servers, clients that append all the time, so that whoever goes misses
   a write, and repair that waits, so that who comes back soon finds its chunks short of a replica.
 seed: 1
-duration: 9s
-sample_every: 9s
+duration: 12s
+sample_every: 12s
 
 cluster:
   racks: 5

@@ -88,7 +88,7 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
         trial.seed,
         **wrong,
         digest=sim.facts.digest(),
-        evaluated=dict(checker.evaluated),
+        evaluated=checker.evaluated_under(arena.fault_kinds),
         probes=dict(checker.probed),
         events=sim.event_count,
         cpu_s=process_time() - began_s,

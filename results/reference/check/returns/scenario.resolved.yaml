@@ -4,10 +4,10 @@ description: 'For `feitian check`: three masters and five chunk servers, clients
   whoever goes misses a write, and repair that waits, so that who comes back soon finds its chunks short of a replica.'
 seed: 1
 runs: 1
-duration: 9s
+duration: 12s
 warmup: 0s
 warmup_rule: given
-sample_every: 9s
+sample_every: 12s
 cluster:
   racks: 5
   machines_per_rack: 1

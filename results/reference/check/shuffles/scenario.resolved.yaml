@@ -413,6 +413,19 @@ load:
   only: []
   order: in-turn
   keep: 1000
+- name: after
+  start: 24s
+  clients: 1
+  ramp: 0s
+  limit: 1
+  max_in_flight: 10000
+  kind: odps-queries
+  project: default
+  queries:
+    count: SELECT count(*) AS shops FROM shops
+  only: []
+  order: in-turn
+  keep: 1000
 faults: []
 operations: []
 check:
