@@ -173,6 +173,8 @@ class EnoughGoOn(Invariant):
             if (stopped := installed.stopped.get((machine, fact.role))) is not None
             and stopped.epoch == fact.epoch
             and machine not in installed.crashed
+            # A machine that joins has had no such process yet.
+            and (machine, fact.role) in installed.running
             # One that did not answer while it was without the process is not waited for.
             and installed.away.get(machine, 0) <= stopped.told_ns
         ]
