@@ -41,7 +41,12 @@ load:
   - {kind: nuwa-history, name: ops, clients: 3, operations: 60, files: 3, think: 600ms}
   - {kind: dashboard-history, name: dashboards, clients: 1, operations: 60, think: 700ms}
 
+# Long enough for an alarm and its end, on machines that may later stay down.
+faults:
+  - {kind: machine-crash, start: 0s, every: 5s, until: 16s, duration: 2500ms, target: {role: nuwa.server, mode: one}}
+
 check:
+  keep_faults: true
   profile: swarm
   faults_until: 20s
   converge: 15s

@@ -244,7 +244,18 @@ load:
     figure: 2.0
     alarms: 1.0
   deadline: 1s
-faults: []
+faults:
+- every: 5s
+  together: false
+  age: 0s
+  start: 0s
+  until: 16s
+  jitter: 0s
+  target:
+    role: nuwa.server
+    mode: one
+  kind: machine-crash
+  duration: 2500ms
 operations: []
 check:
   profile: swarm
@@ -254,7 +265,7 @@ check:
     disks_lost: 0
     lost_instead: 0.0
     replicas: 3
-  keep_faults: false
+  keep_faults: true
   knobs:
     shennong.batched:
     - true
