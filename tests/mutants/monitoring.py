@@ -159,7 +159,7 @@ def _successor_collects_nothing(patch: Patch, hit: Hit) -> None:
 MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-246", "the next master has no subscriptions", "generic", ("SN3",), _subscriptions_are_forgotten, _HERE),
     _m("OWN-247", "subscriptions are in memory alone", "generic", ("SN4", "SN5"), _subscriptions_are_not_written, _HERE),
-    _m("OWN-248", "agents are not told of a new subscriber", "generic", ("SN4",), _agents_are_not_told, _HERE),
+    _m("OWN-248", "agents are not told of a new subscriber", "generic", ("SN4", "SN5"), _agents_are_not_told, _HERE),
     _m("OWN-249", "agents go on sending to the old subscriber", "generic", ("SN4",), _old_address, _HERE),
     _m("OWN-250", "a note that comes again counts again", "generic", ("SN1",), _sent_again_and_counted_again, _HERE),
     _m("OWN-251", "old samples are judged again", "generic", ("SN2",), _old_samples_are_judged, _HERE),
