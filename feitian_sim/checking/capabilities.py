@@ -29,7 +29,7 @@ _ANY = "\0"
 
 @dataclass(frozen=True, slots=True)
 class Link:
-    """One link of a capability's chain, as its text form has it. Keys are given by their ids."""
+    """Link of a capability's chain, as its text form has it. Keys are given by their ids."""
 
     cell: str
     serial: str

@@ -55,5 +55,5 @@ class ReservedSpaceComesBack(Invariant):
             self.broken(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
 
     def settled(self, now_ns: int) -> bool:
-        """It judges the runs that go on to their end."""
+        """Always true: only the runs that go on to their end are judged."""
         return True

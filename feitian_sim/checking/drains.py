@@ -137,7 +137,7 @@ class OperationsEnd(Promises):
         return has_packages and all(one in core.machines for one in (machine, *servers))
 
     def _to_join(self, machine: str) -> tuple[str, int]:
-        """What an addition waits for, and its grace; empty: nothing."""
+        """The obstacle of an addition, and its grace; empty: nothing."""
         if machine in self._off:
             return "it is switched off", 0
         for role, status in self.core.roles.items():
@@ -146,7 +146,7 @@ class OperationsEnd(Promises):
         return "Fuxi gives it no work" if machine in self._closed else "", 0
 
     def _to_leave(self, machine: str, operation: _Operation) -> tuple[str, int]:
-        """What a drain or a decommission waits for, and its grace; empty: nothing."""
+        """The obstacle of a drain or a decommission, and its grace; empty: nothing."""
         if machine in self._off:
             return "", 0
         roles = self.core.roles

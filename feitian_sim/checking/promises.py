@@ -50,7 +50,7 @@ class Core(Invariant):
             self._recoverable.note_core(fact.role, len(fact.installed.split()), len(self.among(fact.installed)))
 
     def among(self, machines: str) -> list[str]:
-        """Those of these machines, separated by spaces, that are in the core."""
+        """The machines of the core among these, which are separated by spaces."""
         return [one for one in machines.split() if one in self.machines]
 
     def running(self, role: str) -> list[str]:

@@ -82,7 +82,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
 
 
 def remedy(invariant: Invariant) -> str:
-    """What would give this invariant something to judge, as a part of a sentence."""
+    """The remedy that gives this invariant something to judge, as a part of a sentence."""
     if invariant.id in _REMEDIES:
         return _REMEDIES[invariant.id]
     of = f" of {' or '.join(invariant.needs)}" if invariant.needs else ""

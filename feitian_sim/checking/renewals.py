@@ -134,5 +134,5 @@ class LeasesAreRenewed(Invariant):
             self.broken(now_ns, f"{what} expired, {(now_ns - self._calm_ns) / 1e9:.1f} s after the last disturbance")
 
     def settled(self, now_ns: int) -> bool:
-        """It is judged by the seeds that run to their end."""
+        """Always true: only the runs that go on to their end are judged."""
         return True

@@ -62,5 +62,5 @@ class LostCopiesAreReplaced(Invariant):
                 self.broken(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:
-        """It is judged by the seeds that run to their end."""
+        """Always true: only the runs that go on to their end are judged."""
         return True

@@ -155,7 +155,7 @@ class MasterHeard(Fact):
 
 @fact("pangu.replica_held", canonical=False, detail=True)
 class ReplicaHeld(Fact):
-    """What a disk holds of a chunk.
+    """The replica of a chunk, as a disk holds it.
 
     ``why``: the chunk was just ``sealed``, the replica was just ``copied``, a replica is about to be ``dropped``, or the
     run has ``ended``. ``is_sound``: it can be read, matches its checksums and is not set aside. ``is_listed``: at the

@@ -17,7 +17,7 @@ from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, Plann
 
 
 class DashboardHistory:
-    """One load of users of Shennong that record a history."""
+    """Load of users of Shennong that record a history."""
 
     service = "shennong"
 

@@ -19,7 +19,7 @@ _LOOK_NS = 200 * MILLISECOND
 
 
 class Maintenance:
-    """One operator, on a client's machine."""
+    """Operator, on a client's machine."""
 
     def __init__(self, config: MaintenanceLoad, name: str) -> None:
         self.config = config

@@ -18,7 +18,7 @@ _AGAIN_NS = 300 * MILLISECOND
 
 
 class WrongRequests:
-    """One load: a tenant that sends one request at a time."""
+    """Load of wrong requests: a tenant that sends one request at a time."""
 
     def __init__(self, config: WrongRequestsLoad, name: str) -> None:
         self.config = config
