@@ -22,7 +22,7 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.figures import FIGURES, GIVEN
 
 #: Modules with facts whose names do not end in ``facts``.
-_OTHER_MODULES = ("kernel.stalled", "kernel.unfinished")
+_OTHER_MODULES = ("kernel.simulation", "kernel.stalled", "kernel.unfinished")
 #: The ids of policies by the key at which they are named.
 CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {
     choice.key: choice.table for one in SUBSYSTEMS for choice in one.choices
