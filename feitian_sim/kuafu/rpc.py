@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from functools import partial
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
@@ -11,7 +11,7 @@ from feitian_sim.hardware.topology import Station
 from feitian_sim.kernel import Owner, SimulatedError, Simulation, Unfinished
 from feitian_sim.kernel.causes import CausalSimulation
 from feitian_sim.kuafu.address import TcpAddress
-from feitian_sim.kuafu.call import CallError, Envelope, ErrorKind, Request, Response
+from feitian_sim.kuafu.call import CallError, Envelope, ErrorKind, PendingCall, Request, Response
 from feitian_sim.kuafu.call_trace import call_tracing
 from feitian_sim.kuafu.causes import CausalConnectionEnd, CausalEndpoint, causal
 from feitian_sim.kuafu.config import KuafuConfig
@@ -261,6 +261,10 @@ class Kuafu:
         """Reset a connection of which one end has had no answer for so long that it considers the other gone."""
         self.close(end.connection, "unreachable")
         self._fail_calls(end.near, end.far, "reset")
+        probe_ns = self.sim.now + self.config.keepalive
+        if any(pending.until_ns > probe_ns for pending in self._calls(end.far, end.near)):
+            # Callers at the other end probe after the keepalive time, and learn that the connection is unknown here.
+            self.wire.call_later(self.config.keepalive, self._fail_calls, end.far, end.near, "reset", self.sim.now)
 
     def cut(self, end: ConnectionEnd) -> None:
         """The proxy at this end has died: its processes know at once, the others when the operating system tells them."""
@@ -274,10 +278,15 @@ class Kuafu:
 
     def _fail_calls(self, near: Proxy, far: Proxy, why: ErrorKind, until_ns: int | None = None) -> None:
         """End the calls from one proxy's processes to another's. ``until_ns``: only calls made until then."""
+        for pending in self._calls(near, far):
+            if until_ns is None or pending.since_ns <= until_ns:
+                pending.caller.ended(pending.number, CallError(why, pending.address))
+
+    @staticmethod
+    def _calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
+        """The pending calls from one proxy's processes to another's."""
         for endpoint in [one for one in near.endpoints.values() if one.calls]:
-            for pending in list(endpoint.calls.values()):
-                if pending.proxy is far and (until_ns is None or pending.since_ns <= until_ns):
-                    endpoint.ended(pending.number, CallError(why, pending.address))
+            yield from [pending for pending in endpoint.calls.values() if pending.proxy is far]
 
     # Faults that break connections
 
