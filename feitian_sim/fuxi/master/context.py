@@ -106,7 +106,7 @@ class MachineState:
 
     __slots__ = (
         "allow", "boot", "capacity", "disabled_ns", "ends", "health", "heard", "incarnation", "index", "marks", "name",
-        "standing", "why",
+        "standing", "surprised", "why",
     )  # fmt: skip
 
     def __init__(self, index: int, name: str, capacity: Vector) -> None:
@@ -128,6 +128,8 @@ class MachineState:
         self.allow = AllowBox()
         #: Applications of which everything here is to be ended, until the Tubo has taken the order.
         self.ends: dict[str, None] = {}
+        #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
+        self.surprised: dict[str, None] = {}
 
     @property
     def disabled(self) -> bool:

@@ -174,6 +174,8 @@ class Machines:
             return
         machine.heard = message.seq
         for one in message.freed:
+            if one.why != "stopped":
+                machine.surprised[one.app] = None
             context.apply(context.scheduler.freed(one.app, one.unit, machine.index, one.count, now_ns), now_ns)
         for name, attempt, why in message.masters_ended:
             self._applications.master_ended(name, attempt, why, now_ns)
@@ -203,7 +205,8 @@ class Machines:
         if was_up and (there or not machine.drained):
             context.emit(MachineLost(machine.name, now_ns - self._heard_ns.get(machine.index, 0)))
         moves = context.scheduler.machine_gone(machine.index)
-        for name in there:
+        concerned, machine.surprised = there | machine.surprised, {}
+        for name in concerned:
             app = context.apps.get(name)
             if app is not None:
                 context.tell_lost(app, machine, now_ns)
