@@ -102,6 +102,7 @@ class EcsCell:
         #: Called when instances can be made; None when they can.
         self._waiting: list[Callable[[], object]] | None = []
         self._has_images = False
+        self._workers_begun = 0
         self._fuxi.services.programs[HOST_ROLE] = self
         context.vacating[HOST_ROLE] = self._vacate
         self._finders: dict[Endpoint, LeaderFinder] = {}
@@ -144,6 +145,7 @@ class EcsCell:
         amounts = self._resources.amounts()
         host = self._opened[context.machine.name] = self.hosts[context.machine.name]
         host.open(context.owner, amounts["cpu"], amounts["memory"])
+        self._workers_begun += 1
         self._look_if_ready()
 
     def _write_images(self, machine: Machine) -> Generator[Any, Any, None]:
@@ -163,9 +165,10 @@ class EcsCell:
     def _look_if_ready(self, needed: int = 0) -> None:
         """Let those begin that wait, when the images and the hosts are there."""
         needed = needed or self._count
-        if self._waiting is None or not self._has_images or len(self._opened) < needed:
+        if self._waiting is None or not self._has_images or self._workers_begun < needed:
             return
-        if sum([1 for host in self._opened.values() if host.held[0]]) < needed:
+        # After a failure Fuxi may put two workers on one machine.
+        if sum([host.held[0] for host in self._opened.values()]) < needed * self._resources.amounts()["cpu"]:
             return
         waiting, self._waiting = self._waiting, None
         for then in waiting:
