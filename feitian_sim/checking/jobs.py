@@ -189,19 +189,16 @@ class BadMachinesAreAvoided(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._avoids: dict[str, dict[str, None]] = {}
+        # By job and attempt of its JobMaster: one that is cut off may still run beside its successor.
+        self._avoids: dict[tuple[str, int], dict[str, None]] = {}
 
-    @on("fuxi.job_bad_machine")
+    @on("fuxi.machine_avoided")
     def _bad(self, now_ns: int, fact: Any) -> None:
-        self._avoids.setdefault(fact.job, {})[fact.machine] = None
-
-    @on("fuxi.task_planned")
-    def _anew(self, now_ns: int, fact: Any) -> None:
-        self._avoids.pop(fact.app, None)
+        self._avoids.setdefault((fact.app, fact.life), {})[fact.machine] = None
 
     @on("fuxi.instance_ordered")
     def _ordered(self, now_ns: int, fact: Any) -> None:
-        avoided = self._avoids.get(fact.app)
+        avoided = self._avoids.get((fact.app, fact.life))
         if avoided:
             self.evaluated += 1
             if fact.machine in avoided:

@@ -33,6 +33,8 @@ class FaultTargets:
     switches: tuple[str, ...] = ()
     #: The main memory of the largest server.
     memory_bytes: int = 0
+    #: Racks in which the core must keep a server.
+    racks_needed: int = 0
 
     @property
     def restartable(self) -> tuple[str, ...]:

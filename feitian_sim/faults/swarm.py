@@ -510,7 +510,9 @@ def draw_core(
         most = _most_down(len(members), down_of) - sum(one in outside for one in members)
         count = stream.integer(max(0, most) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
-            outside[members[place]] = None
+            left = {one.partition("/")[0] for one in targets.servers if one not in outside and one != members[place]}
+            if len(left) >= targets.racks_needed:
+                outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
         lines.append(_broken_for_good(stream, machine, after_ns, patience_ns))

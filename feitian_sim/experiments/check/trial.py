@@ -105,6 +105,7 @@ class Arena:
             _patience_ms(loaded.scenario),
             where.switches,
             max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
+            _racks_needed(loaded.scenario),
         )
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
@@ -248,6 +249,13 @@ def _drift_ppm(scenario: Scenario) -> int:
     """The greatest clock error that cannot break a lease of a replicated log, in parts per million."""
     parts = (scenario.nuwa, scenario.pangu)
     return min((part.log.drift_ppm for part in parts if part is not None), default=0)
+
+
+def _racks_needed(scenario: Scenario) -> int:
+    """Racks that a healthy core needs: one for each replica of a chunk, as far as the cluster has them."""
+    if scenario.pangu is None:
+        return 0
+    return min(scenario.pangu.replicas, len({one.partition("/")[0] for one in places(scenario.cluster, {}).servers}))
 
 
 def _patience_ms(scenario: Scenario) -> float:

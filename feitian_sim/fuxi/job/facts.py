@@ -244,6 +244,15 @@ class InstanceOrdered(Fact):
     backup: bool
 
 
+@fact("fuxi.machine_avoided", canonical=False, detail=True)
+class MachineAvoided(Fact):
+    """An attempt of a JobMaster has put a machine on its job's blacklist."""
+
+    app: str
+    life: int
+    machine: str
+
+
 @fact("fuxi.job_bad_machine")
 class BadMachineFound(Fact):
     """A job avoids a machine from now on, and has told the FuxiMaster."""

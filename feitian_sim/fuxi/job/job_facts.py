@@ -20,6 +20,7 @@ from feitian_sim.fuxi.job.facts import (
     JobEnded,
     JobOpen,
     JobStarted,
+    MachineAvoided,
     OutputLost,
     TaskEnded,
     TaskPhases,
@@ -147,6 +148,7 @@ class JobRecorder:
                 self._sim.emit(TaskPhases(self._app, task.plan.name, *self._phases[number]))
         for machine, why in effects.bad:
             self._sim.emit(BadMachineFound(self._app, self._machines[machine].name, why))
+            self._sim.trace(MachineAvoided, self._app, life, self._machines[machine].name)
 
     def _attempts(self, attempts: Iterable[Attempt]) -> None:
         facts = self._sim.facts

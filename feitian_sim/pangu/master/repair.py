@@ -98,6 +98,8 @@ class RepairPlanner:
         # When each waiting chunk began to wait. No chunk is both here and in ``_running``.
         self._waiting: dict[int, int] = {}
         self._running: dict[int, Clone] = {}
+        #: The limit when the last clone took its slots. Its order may leave later, after servers have died.
+        self.limit_at_last_start = 0
         # Servers to avoid for each chunk that still lacks a replica: those of its failed clones, and silent ones.
         self._tried: dict[int, dict[int, None]] = {}
         # Chunks whose repair is delayed, each with when it is due, in order of time.
@@ -346,6 +348,7 @@ class RepairPlanner:
 
     def _take_slots(self, clone: Clone) -> Clone:
         self._running[clone.chunk] = clone
+        self.limit_at_last_start = self.limit
         for source in clone.sources:
             self._view.clones_out[source] += 1
         self._view.clones_in[clone.target] += 1

@@ -104,7 +104,7 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
         running=context.repair.running_count,
         most_from_source=int(most[source]),
         most_into_target=int(most[target]),
-        most_running=context.repair.limit,
+        most_running=context.repair.limit_at_last_start,
         instead=instead,
     )
 
