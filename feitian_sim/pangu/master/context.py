@@ -50,7 +50,7 @@ class MasterContext:
     stripe_policy: PlacementPolicy
     #: The locations by stripe; None without a code.
     stripes: StripeLocations | None
-    #: Under a code: the chunks that a server was ordered to store, and for which the master still waits.
+    #: The chunks that a server was ordered to store, and that count only when it has answered.
     coming_to: Callable[[int], list[int]] = lambda _: []
     #: Called with a server that may have lost something, and with the chunks where it is known which.
     doubt: Callable[..., object] = lambda *_: None

@@ -127,7 +127,8 @@ class Master:
         self._coder: Coder | None = None
         if stripes is not None:
             self._coder = Coder(self.context, stripes, placing, self._migration.moves.__contains__)
-            self.context.coming_to, self.context.doubt = self._coming_to, self._coder.doubt
+            self.context.doubt = self._coder.doubt
+        self.context.coming_to = self._coming_to
         self._roster = RosterRequests(self.context)
         self._given_up: dict[int, None] = {}
         # Repairs to try again: when, which chunk, and since when it lacks a replica.
@@ -364,8 +365,10 @@ class Master:
         return "drop"
 
     def _coming_to(self, server: int) -> list[int]:
-        assert self._coder is not None, "the cell has no code"
         moved = [running.move.chunk for running in self._migration.moves.all() if running.move.target == server]
+        if self._coder is None:
+            # The copy of a repair may count as soon as it is reported: it takes no other's place.
+            return moved
         return [*self._coder.coming_to(server), *self.context.repair.coming_to(server), *moved]
 
     def _copy_ended(self, asked: CloneChunk, reply: Any, now_ns: int) -> list[Effect]:
