@@ -25,13 +25,15 @@ from typing import TYPE_CHECKING, Any
 from feitian_sim.hardware.facts import FrameDropped, MessageLeft
 from feitian_sim.hardware.message_faults import MessageFault, MessageInjector
 from feitian_sim.hardware.message_trace import MessageWitness
-from feitian_sim.kernel import SECOND, Owner, Stream
+from feitian_sim.kernel import MILLISECOND, SECOND, Owner, Stream
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.network import Network
     from feitian_sim.hardware.topology import Station
 
 _UNSERVED = -1
+#: A thread that needs more for one message has its backlog timed anew when it gets faster. Others' backlog is short.
+SLOW_THREAD_NS = 2 * MILLISECOND
 #: Draws of jitter that are computed at once for a new pair of machines: a connection and a few calls need as many.
 _FIRST_JITTERS = 16
 _UNHARMED = MessageFault()
@@ -68,6 +70,12 @@ class _Message:
         """Name of the target machine, and the call that an event of this message is about to make."""
         return self.pair.target.name, self.deliver, self.args
 
+    def replaced(self, card_ns: int, take_ns: int) -> _Message:
+        """Its successor with other times. Its own event cannot be taken back: that does nothing, and takes no time."""
+        new = _Message(self.pair, card_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss)
+        self.deliver, self.on_loss, self.card_ns, self.take_ns = _nothing, None, 0, 0
+        return new
+
 
 def _nothing(*_: object) -> None:
     """The delivery of a message that another has replaced."""
@@ -85,11 +93,13 @@ class _Outlet:
 class _Inlet:
     """The queues before a receiver's card and before the thread that takes messages in: first come, first served."""
 
-    __slots__ = ("_free_ns", "_taken_ns", "coming")
+    __slots__ = ("_free_ns", "_taken_ns", "coming", "late")
 
     def __init__(self) -> None:
         #: A heap by time of arrival; of those that arrive at once the one sent first goes first.
         self.coming: list[tuple[int, int, _Message]] = []
+        #: Messages that have arrived and wait for a slow thread, in order; some may be through by now.
+        self.late: deque[_Message] | None = None
         self._free_ns = 0
         self._taken_ns = 0
 
@@ -101,8 +111,17 @@ class _Inlet:
             through_ns = free_ns = (there_ns if there_ns > free_ns else free_ns) + message.card_ns
             if message.take_ns:
                 through_ns = taken_ns = (free_ns if free_ns > taken_ns else taken_ns) + message.take_ns
+                if message.take_ns > SLOW_THREAD_NS:
+                    self._note_late(message, now_ns)
             message.through_ns = through_ns + message.tail_ns
         self._free_ns, self._taken_ns = free_ns, taken_ns
+
+    def _note_late(self, message: _Message, now_ns: int) -> None:
+        if self.late is None:
+            self.late = deque()
+        while self.late and self.late[0].through_ns <= now_ns:
+            self.late.popleft()
+        self.late.append(message)
 
     def clear(self, now_ns: int) -> None:
         """Empty both queues, whose messages will arrive anew."""
@@ -324,15 +343,32 @@ class Messenger:
             else:
                 self._slowed.append((out_ns, there_ns, old, path))
                 continue
-            new = _Message(pair, card_ns, old.take_ns, old.tail_ns, 0, old.deliver, old.args, old.on_loss)
-            # The event of the old message cannot be taken back: it does nothing, and takes no time of the card.
-            old.deliver, old.on_loss, old.card_ns, old.take_ns = _nothing, None, 0, 0
-            self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns - gain_ns)
+            self._post(max(there_ns - gain_ns, now_ns), path, old.replaced(card_ns, old.take_ns), out_ns - gain_ns)
         if link in self._shared:
             self._shared[link].speed_up(now_ns, ratio)
         outlet = self._outlet_at.get(link)
         if outlet is not None and outlet.free_ns > now_ns:
             outlet.free_ns -= int((outlet.free_ns - now_ns) * (1.0 - ratio))
+
+    def speed_up_threads(self, station: Station, take_ns: int, gain_ns: int) -> None:
+        """The slow threads of a station have become faster.
+
+        Each message for it needs at most ``take_ns`` from now on. Those from it leave up to ``gain_ns`` earlier.
+        """
+        now_ns, inlet = self._sim.now, self._inlets[station.index]
+        late, inlet.late = inlet.late or (), None
+        waiting = [(now_ns, one) for one in late if one.through_ns > now_ns]
+        waiting += [(there_ns, one) for there_ns, _, one in sorted(inlet.coming)]
+        inlet.clear(now_ns)
+        for other in self._inlets.values() if gain_ns else ():
+            sent = [(there_ns, one) for there_ns, _, one in sorted(other.coming) if one.pair.source is station]
+            waiting += [(there_ns - gain_ns, one) for there_ns, one in sent]
+        for there_ns, old in waiting:
+            if old.deliver is not _nothing:
+                new = old.replaced(old.card_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)
+                self._post(max(there_ns, now_ns), self._path(old.pair), new)
+        outlet = self._outlets[station.index]
+        outlet.free_ns = max(outlet.free_ns - gain_ns, min(outlet.free_ns, now_ns))
 
     def _drop(self, pair: _Pair, why: str, on_loss: Callable[..., object] | None, args: tuple[Any, ...]) -> None:
         """The receiver's system drops a frame; for the sender, it is lost on the way."""

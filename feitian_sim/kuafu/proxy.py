@@ -11,6 +11,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.messages import SLOW_THREAD_NS
 from feitian_sim.kernel import Owner
 from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.messages import RESET_BYTES
@@ -65,8 +66,13 @@ class Proxy:
 
     def _paced(self) -> None:
         factor = self.machine.cpu.pace_of(self.owner)
-        self.send_ns = int(self._kuafu.config.send_cpu * factor)
-        self.take_ns = int(self._kuafu.config.cpu_per_message * factor)
+        kuafu, before_ns = self._kuafu, self.take_ns
+        self.send_ns = int(kuafu.config.send_cpu * factor)
+        self.take_ns = int(kuafu.config.cpu_per_message * factor)
+        if before_ns > max(self.take_ns, SLOW_THREAD_NS):
+            gain_ns = int(max(0, self.free_ns - kuafu.sim.now) * (1.0 - self.take_ns / before_ns))
+            self.free_ns -= gain_ns
+            kuafu.messenger.speed_up_threads(self.machine, self.take_ns, gain_ns)
 
     def boot(self, owner: Owner) -> None:
         """Begin an incarnation."""
