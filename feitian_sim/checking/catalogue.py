@@ -76,6 +76,7 @@ from feitian_sim.checking.packages import package_invariants
 from feitian_sim.checking.pages import (
     InstancesAreLimited,
     NothingIsCutOff,
+    OldLeavesAfterNewServes,
     PagesAreServedAgain,
     RequestsEndOnce,
     SickInstancesGetNothing,
@@ -121,6 +122,11 @@ def known_ids(more: Iterable[type[Invariant]] = ()) -> tuple[str, ...]:
     return (*(one.id for one in _all(CheckConfig.model_validate(whole))), *(one.id for one in more))
 
 
+def safety_ids(more: Iterable[type[Invariant]] = ()) -> tuple[str, ...]:
+    """The ids of the invariants that need no healthy core."""
+    return tuple(one.id for one in (*_all(CheckConfig()), *more) if one.when != "liveness")
+
+
 def _all(config: CheckConfig) -> list[Invariant]:
     tree, installed = TreeIsAsCommanded(), VersionsAreInstalled()
     found: list[Invariant] = [
@@ -162,6 +168,7 @@ def _all(config: CheckConfig) -> list[Invariant]:
         ThreadsAreGivenBack(),
         NothingIsCutOff(),
         InstancesAreLimited(),
+        OldLeavesAfterNewServes(),
         RequestsEndOnce(),
         WrongRequestsAreRefused(),
         RefusalsLeaveNothing(),

@@ -93,7 +93,8 @@ class CheckConfig(StrictModel):
         default=written("5s"),
         gt=0,
         description="Everything must work again within this time after the core is healed; default 5s. Source: chosen "
-        "longer than the sum of the scenario's longest time-outs: session, reconnection, election.",
+        "longer than the sum of the scenario's longest time-outs: session, reconnection, election. With longer "
+        "time-outs of Pangu or Fuxi the default grows; a run that is too short for that is judged for safety only.",
     )
     budget: BudgetConfig = Field(default_factory=BudgetConfig, description="The faults that must be survived.")
     keep_faults: bool = Field(

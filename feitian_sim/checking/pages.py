@@ -160,6 +160,43 @@ class InstancesAreLimited(Invariant):
         self._there.setdefault(fact.application, {}).pop(fact.instance, None)
 
 
+class OldLeavesAfterNewServes(Invariant):
+    """AC8: judged by which instances have ever served. Which of them are healthy, only the control server knows."""
+
+    id = "AC8"
+    needs = _ACE
+    claim = "a release does not take away the last old instance before a new one has served"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # The version of each instance that stays, by application.
+        self._staying: dict[str, dict[str, str]] = {}
+        self._served: dict[str, None] = {}
+
+    @on("ace.instance_ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        self._staying.setdefault(fact.application, {})[fact.instance] = fact.version
+
+    @on("ace.instance_serving")
+    def _serving(self, now_ns: int, fact: Any) -> None:
+        self._ordered(now_ns, fact)
+        self._served[fact.instance] = None
+
+    @on("ace.instance_still_leaving")
+    def _gone(self, now_ns: int, fact: Any) -> None:
+        self._staying.setdefault(fact.application, {}).pop(fact.instance, None)
+
+    @on("ace.instance_leaving")
+    def _leaving(self, now_ns: int, fact: Any) -> None:
+        self._gone(now_ns, fact)
+        staying = self._staying[fact.application]
+        self.evaluated += 1
+        versions = {*staying.values()}
+        is_last_old = fact.why == "replaced" and len(versions) == 1 and fact.version not in versions
+        if is_last_old and not any(name in self._served for name in staying):
+            self.broken(now_ns, f"{fact.instance} is replaced by {' '.join(staying)}, of which none has served yet")
+
+
 class RequestsEndOnce(Invariant):
     """AC6: judged by browsers."""
 

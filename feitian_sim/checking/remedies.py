@@ -76,7 +76,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "SN2": "an alarm must fire: add a rule for silent machines with a time shorter than the faults",
         "EC5": "let the ecs-instances load make snapshots, and disks from them",
         "TN2": "the wrong-requests load must end within the run: give it fewer requests, or a shorter think",
-        "AC3": "an instance must leave: add a release to the application, or let it scale in",
+        **dict.fromkeys(("AC3", "AC8"), "an instance must leave: add a release to the application, or let it scale in"),
     }
 )
 

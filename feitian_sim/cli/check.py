@@ -48,7 +48,7 @@ class _Checked:
 @click.option(
     "--profile",
     metavar="NAME",
-    help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, none.",
+    help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, races, none.",
 )
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key of the scenario. Repeatable.")
 @click.option("--coverage", is_flag=True, help="Count the faults, messages, refusals and invariants that were exercised.")
@@ -219,6 +219,8 @@ def _print(checked: _Checked, first: int) -> None:
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.invariant} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
         click.echo(f"  replay it: feitian check {path} --profile {arena.profile} --seed {finding.seed} --seeds 1")
+    if arena.note:
+        click.echo(f"note: {arena.note}")
     for leak in leaks:
         click.echo(f"not repeatable: {leak}")
     for name, (claim, remedy) in remedies(arena, found.unjudged).items():
@@ -262,6 +264,7 @@ def _document(checked: _Checked) -> dict[str, Any]:
         "seeds": found.seeds,
         "digest": total_digest([found.digests[seed] for seed in sorted(found.digests)]),
         "failed": failed,
+        "note": arena.note,
         "not_repeatable": leaks,
         "judged": dict(sorted(found.evaluated.items())),
         "never_judged": list(found.unjudged),

@@ -147,6 +147,37 @@ def test_the_usual_budget_can_be_survived_by_every_log():
     assert [check.budget.down_of(members) for members in (1, 3, 5, 7)] == [0, 1, 2, 2]
 
 
+_USUAL = """
+name: usual
+cluster: {racks: 4, machines_per_rack: 2}
+pangu: {}
+load: [{kind: write, file_size: 1MiB, clients: 1, think: 1s}]
+"""
+
+
+def test_default_timeouts_in_a_short_run_raise_no_false_alarm():
+    """In seed 3 a server stays away. Pangu waits for it for 15 minutes, so no repair can be due."""
+    arena = Arena(load_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n"))
+    finding = judge(arena, arena.trial(3))
+    assert not finding.failed, finding.text
+    assert finding.evaluated["PG1"]
+    assert "recovery is NOT judged" in arena.note
+    assert "pangu.heartbeat.timeout 900s" in arena.note
+
+
+def test_a_bound_that_is_too_short_is_kept_with_a_warning():
+    arena = Arena(load_text(f"{_USUAL}duration: 20s\ncheck: {{converge: 5s}}\n"))
+    assert judge(arena, arena.trial(3)).invariant in ("PG3", "PG3c")
+    assert "may fail for that reason alone" in arena.note
+
+
+def test_the_default_bound_grows_with_the_timeouts_of_a_long_run():
+    arena = Arena(load_text(f"{_USUAL}duration: 1h\ncheck: {{}}\n"))
+    trial = arena.trial(0)
+    assert trial.invariants is None
+    assert arena.document(trial, "kept", "")["check"]["converge"] == "2700000000us"
+
+
 def test_a_folder_that_cannot_be_written_is_refused_before_the_hunt(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     there = tmp_path / "there"
     there.write_text("")

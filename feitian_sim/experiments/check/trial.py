@@ -15,9 +15,10 @@ from typing import Any
 
 from pydantic import BaseModel, TypeAdapter
 
-from feitian_sim.checking.config import BudgetConfig, CheckConfig, LivenessConfig
+from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import MASTER_ROLE as DAYU_MASTER_ROLE
 from feitian_sim.dayu.ports import NODE_ROLE
+from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault_sampler import FaultTargets
@@ -71,7 +72,10 @@ class Arena:
         if check is None:
             raise ScenarioError(f"{loaded.path}: there is no check section: add at least check: {{}}")
         self.loaded = loaded
-        self.check: CheckConfig = check
+        #: The note says how the check was fitted to the scenario's time-outs.
+        self.check, self.note = fitted(loaded.scenario, check)
+        #: The invariants that are left, where the time-outs rule out some.
+        self._only = self.check.invariants if check.invariants is None else None
         #: Trials run so far in this process.
         self.judged = 0
         self.profile = profile or check.profile
@@ -182,6 +186,7 @@ class Arena:
             tuple((key, knobs.choice(values)[0]) for key, values in self._knobs.items()),
             f"{until_ns // 1000}us",
             core,
+            invariants=self._only,
             ties=self.check.ties is not False,
             elide=stream("elide").uniform() >= _EXPLICIT_TO_THE_END,
             lost_instead=lost_instead,
@@ -228,6 +233,8 @@ class Arena:
         # All faults are written down: a replay draws none and needs no time for more.
         check["profile"] = "none"
         check["ties"] = trial.ties
+        if self.note:
+            check["converge"] = f"{self.check.converge // 1000}us"
         if trial.lost_instead:
             check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"lost_instead"})
         if trial.after is not None:

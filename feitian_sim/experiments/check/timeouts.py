@@ -1,0 +1,51 @@
+"""Time-outs that are longer than a check waits for recovery: with them, a platform that works seems to have stalled."""
+
+from __future__ import annotations
+
+from operator import attrgetter
+
+from feitian_sim.checking.catalogue import safety_ids
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.scenario import Scenario
+
+#: The time-outs that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
+_KEYS = (
+    "pangu.election.session",
+    "pangu.heartbeat.timeout",
+    "pangu.lease",
+    "pangu.repair.retry_after",
+    "fuxi.session",
+    "fuxi.rebuild",
+    "fuxi.heartbeat.timeout",
+    "fuxi.tubo.patience",
+)
+#: A default of ``converge`` that is too short becomes this many times the longest time-out. Source: chosen; a recovery
+#: waits for some time-outs in a row.
+_MARGIN = 3
+
+
+def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
+    """The check as it suits the scenario's time-outs, and a note for the user; empty when it suits them as written.
+
+    A ``converge`` that the scenario names stays. Its default grows. A run too short for that is judged for safety only.
+    """
+    times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
+    slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}
+    safety = safety_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+    if not slow or (check.invariants is not None and all(name in safety for name in check.invariants)):
+        return check, ""
+    needed_ns = _MARGIN * max(slow.values())
+    named = ", ".join(f"{key} {_seconds(time_ns)}" for key, time_ns in slow.items())
+    reason = f"check.converge {_seconds(check.converge)} is not longer than {named}"
+    if "converge" in check.model_fields_set or check.invariants is not None:
+        return check, f"{reason}: an invariant of recovery may fail for that reason alone"
+    if check.faults_until + needed_ns < scenario.duration:
+        return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"
+    return check.model_copy(update={"invariants": safety}), (
+        f"recovery is NOT judged, only safety: {reason}. Shorten these as scenarios/check/everything.yaml does, or make "
+        f"duration longer than {_seconds(check.faults_until + needed_ns)}"
+    )
+
+
+def _seconds(time_ns: int) -> str:
+    return f"{time_ns / 1e9:g}s"
