@@ -13,6 +13,7 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 
 _NEEDS = ("dayu",)
+_CHUNK_SERVER = "pangu.chunkserver"
 #: A controller may rely on what a process said so long ago.
 _HEARD_NS = 3_000_000_000
 #: A process: its machine and its role.
@@ -202,7 +203,7 @@ class EnoughGoOn(Invariant):
 
 
 class GatesAreKept(Invariant):
-    """DY5: the gates between batches."""
+    """DY5: the gates between batches. Whether a chunk server serves is judged by what reaches Pangu's masters."""
 
     id = "DY5"
     needs = _NEEDS
@@ -214,6 +215,22 @@ class GatesAreKept(Invariant):
         self._ordered: dict[tuple[int, int], Any] = {}
         # Whether the operator has opened the gate.
         self._is_opened = False
+        # Chunk servers that have started, and of which no master has had a report since.
+        self._unregistered: dict[str, None] = {}
+
+    @on("hardware.process_started")
+    def _started(self, now_ns: int, fact: Any) -> None:
+        if fact.role == _CHUNK_SERVER and now_ns:
+            self._unregistered[fact.machine] = None
+
+    @on("pangu.master_heard")
+    def _heard(self, now_ns: int, fact: Any) -> None:
+        self._unregistered.pop(fact.server, None)
+
+    @on("dayu.installed")
+    def _done(self, now_ns: int, fact: Any) -> None:
+        if fact.role == _CHUNK_SERVER and not fact.error and fact.machine in self._unregistered:
+            self.broken(now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it")
 
     @on("dayu.gate_judged")
     def _judged(self, now_ns: int, fact: Any) -> None:

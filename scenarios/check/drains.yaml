@@ -35,7 +35,7 @@ pangu:
   election: {session: 1200ms, retry: 100ms}
   heartbeat: {every: 300ms, timeout: 900ms, scan: 100ms}
   repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
-  drain: {bandwidth: 6MB/s, retry_after: 500ms, linger: 500ms}
+  drain: {bandwidth: 3MB/s, retry_after: 500ms, linger: 500ms}
   client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
   dataset: {bytes: 16MiB, file_size: 2MiB}
 fuxi:
@@ -77,6 +77,8 @@ operations:
 faults:
   # Away for longer than Dayu, Fuxi and Pangu wait.
   - {kind: machine-crash, at: 800ms, duration: 4500ms, target: {machine: r3/m0}}
+  # While an operator waits for the end of the decommission.
+  - {kind: process-kill, at: 4200ms, restart_after: 100ms, target: {leader: pangu.master}}
 
 load:
   - kind: fuxi-service

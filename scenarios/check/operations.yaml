@@ -55,7 +55,7 @@ dayu:
     - {module: zhongkui, version: '1.0', size: 8MiB}
     - {module: pangu, version: '1.0', size: 8MiB}
     - {module: nuwa, version: '1.1', size: 8MiB, start: 50ms}
-    - {module: pangu, version: '1.1', size: 8MiB, start: 100ms, needs: {nuwa: '1.1'}, convert: 120ms}
+    - {module: pangu, version: '1.1', size: 8MiB, start: 0s, needs: {nuwa: '1.1'}, convert: 220ms}  # runs before it serves
     - {module: pangu, version: '1.2', size: 8MiB, start: 1m, needs: {nuwa: '1.1'}, healthy_within: 500ms}
     - {module: dayu, version: '1.1', size: 8MiB, start: 20ms}
   care: {canary_for: 400ms, soak: 30ms, batch: 40%}

@@ -16,7 +16,7 @@ from statistics import median, quantiles
 from tests.mutants.first_try import first_try_words
 from tests.mutants.oracles import finder_words, idle_words, unjustified
 from tests.mutants.row import BEGINNINGS, MOST, QUICK_MOST, Plan, Row, row_of
-from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE, OPEN
+from tests.mutants.table import EQUIVALENT, JUSTIFIED, MUTANTS, NOT_HERE
 
 
 def main() -> int:
@@ -26,11 +26,7 @@ def main() -> int:
     if strangers := [one for one in given.ids if one not in known]:
         print(f"there is no planted bug {', '.join(strangers)}", file=sys.stderr)
         return 2
-    numbers = [
-        number
-        for number, one in enumerate(known)
-        if one not in EQUIVALENT and (one in given.ids if given.ids else one not in OPEN)
-    ]
+    numbers = [number for number, one in enumerate(known) if one not in EQUIVALENT and one in (given.ids or known)]
     beginnings, most = (1, QUICK_MOST) if given.quick else (BEGINNINGS, MOST)
     plan = Plan(given.beginnings or beginnings, given.seeds or most, given.shrink, given.replay, given.ablate)
     _print_head()
@@ -103,7 +99,7 @@ def _print_foot(rows: Sequence[Row]) -> None:
             print(f"FAILS WITHOUT THE BUG: {row.innocent} seeds on which {row.id} was hunted")
         if row.unexpected:
             print(f"found by another than expected (!): {row.id}: {', '.join(row.unexpected)}")
-    for kind, table in (("STILL NOT FOUND", OPEN), ("equivalent", EQUIVALENT), ("not here", NOT_HERE)):
+    for kind, table in (("equivalent", EQUIVALENT), ("not here", NOT_HERE)):
         for name, why in table.items():
             print(f"{kind}: {name}: {why}")
     print(first_try_words())

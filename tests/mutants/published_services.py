@@ -156,5 +156,5 @@ MUTANTS = (
     _m("PB-29", "a request that fails stays counted at its instance", "SkyPilot #10444",
        ("AC7",), _failed_request_stays_counted, _PAGES),
     _m("PB-30", "an old instance leaves before the new one is ready", "OpenShift origin #7562",
-       ("AC5",), _old_leaves_before_new_is_ready, _PAGES),
+       ("AC8",), _old_leaves_before_new_is_ready, _PAGES),
 )  # fmt: skip

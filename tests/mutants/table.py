@@ -107,12 +107,6 @@ EQUIVALENT: dict[str, str] = {
     "the bug counts as missed at the first try.",
 }
 
-#: Bugs that no check reports yet, and that are not known to be equivalent. They are hunted only when they are named.
-OPEN: dict[str, str] = {
-    "PB-11": "no seed has yet let a report arrive after a later change of one of its counted replicas, not even with frequent, "
-    "late reports that are not elided (check/reports). Perhaps the server's later answers cannot overtake it; that is not proven.",
-}
-
 #: Invariants that are the first to find no bug from every beginning, and why they are there nevertheless.
 JUSTIFIED: dict[str, str] = {
     "FX14": "who takes less than the machines allow either holds more than they have, which FX1 sees as it begins, or computes "

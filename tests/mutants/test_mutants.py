@@ -34,7 +34,7 @@ _QUICK = (
     "OWN-305", "OWN-320", "OWN-321", "OWN-327",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
     "OWN-329", "OWN-347",
-    "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-14", "PB-25", "PB-29",
+    "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-11", "PB-14", "PB-25", "PB-29", "PB-30",
 )  # fmt: skip
 _SEEDS = 40
 #: The first seed that found each bug, where it was not 0. It is tried first, and the others only if it finds nothing: an

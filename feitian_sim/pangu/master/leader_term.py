@@ -19,7 +19,7 @@ from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_heard
 from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.stripe_messages import RebuildPiece
-from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered
+from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
 
 #: What a master that is not the active one answers.
 NOT_ACTIVE = "this master is not the active one"
@@ -53,7 +53,7 @@ class LeaderTerm:
         self._tickets = 0
         self._wake: Timer | None = None
         self._wakes_ns = 0
-        self._is_traced = sim.facts.wants(DropOrdered)
+        self._is_traced = sim.facts.wants(DropOrdered) or sim.facts.wants(MasterHeard)
 
     @property
     def epoch(self) -> int:

@@ -169,7 +169,7 @@ pangu:
     bundle: none
   rebalance: none
   drain:
-    bandwidth: 48Mbit/s
+    bandwidth: 24Mbit/s
     per_server: 2
     per_cluster: 1000
     retry_after: 500ms
@@ -609,6 +609,15 @@ faults:
     machine: r3/m0
   kind: machine-crash
   duration: 4500ms
+- at: 4200ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: process-kill
+  target:
+    leader: pangu.master
+  restart_after: 100ms
 operations:
 - at: 1s
   target:

@@ -260,7 +260,7 @@ dayu:
   - module: pangu
     version: '1.1'
     size: 8MiB
-    start: 100ms
+    start: 0s
     memory: 0B
     answer_delay: 0s
     role: ''
@@ -269,7 +269,7 @@ dayu:
     parameters: {}
     needs:
       nuwa: '1.1'
-    convert: 120ms
+    convert: 220ms
     healthy_within: 2m
     way_back: true
   - module: pangu

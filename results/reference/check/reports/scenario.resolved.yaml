@@ -1,7 +1,8 @@
 name: check-reports
 question: Does the master keep good replicas when reports and answers of chunk servers come late?
 description: 'For `feitian check`: the cell of `check/chunks.yaml` with four chunk servers, small chunks and frequent
-  reports, of which none is elided. In every seed some messages to and from the master come late. Only safety is
+  reports, of which none is elided. In every seed some messages to and from the master come late. Chunk servers
+  restart again and again, and their first reports are so large that later answers overtake them. Only safety is
   judged.'
 seed: 1
 runs: 1
@@ -17,7 +18,7 @@ cluster:
     memory: 32GiB
     disks: 1
     disk: ssd-1tb
-    nic: 10Gbit/s
+    nic: 40Mbit/s
     power:
       watts: ibm-x3550-m3
       off_watts: 0.0
@@ -60,7 +61,7 @@ kuafu:
   window: 4MiB
   inbox: 16MiB
   quantum: 4KiB
-  bulk_above: 256KiB
+  bulk_above: 32KiB
   largest: 64MiB
   idle: 5m
   guard_inline: 5us
@@ -174,8 +175,8 @@ pangu:
     retry_after: 30s
     linger: 1m
   dataset:
-    bytes: 256KiB
-    file_size: 128KiB
+    bytes: 256MiB
+    file_size: 64MiB
   scrub:
     every: 1500ms
   log_file:
@@ -234,6 +235,17 @@ load:
   away: 2m
   stop: 2500ms
 faults:
+- every: 150ms
+  together: false
+  age: 0s
+  start: 300ms
+  until: 2s
+  jitter: 0s
+  kind: process-kill
+  target:
+    role: pangu.chunkserver
+    mode: one
+  restart_after: 1ms
 - at: 700ms
   together: false
   age: 0s
