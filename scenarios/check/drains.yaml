@@ -91,7 +91,7 @@ load:
     processes: 1
     service:
       name: kv
-      roles: {server: {instances: 5, resources: {cpu: 1}, service: 4ms}}
+      roles: {server: {instances: 5, resources: {cpu: 1}, service: 4ms, priority: 1}}  # the jobs can fill the cluster
       partitions: {keys: 600, count: 5}
   - kind: fuxi-jobs
     name: jobs

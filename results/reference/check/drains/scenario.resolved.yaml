@@ -444,7 +444,7 @@ load:
         threads: 1
         service: 4ms
         program: ''
-        priority: 0
+        priority: 1
         spread: false
     partitions:
       role: ''
