@@ -3,7 +3,7 @@
 Written from the rules and not from the masters' code: absolute paths, directories end in ``/``, an open chunk belongs to
 one file, versions grow, a sealed chunk does not change, and several files have it only after a snapshot. It reports the
 first rule that a record breaks. After each record it keeps a hash of the tree, to compare masters with. The preloaded
-dataset is left out.
+dataset is left out: a file that is moved or copied out of it counts without its chunks.
 """
 
 from __future__ import annotations
@@ -63,7 +63,9 @@ class FileTreeModel:
             "truncate": self._truncate, "snapshot": self._snapshot,
         }  # fmt: skip
         rule = rules.get(fact.op)
-        wrong = rule(fact) if rule is not None and not fact.path.startswith(_DATASET) else ""
+        if fact.path.startswith(_DATASET):
+            rule = self._from_dataset if fact.op in ("rename", "snapshot") else None
+        wrong = rule(fact) if rule is not None else ""
         self.records = fact.index
         self.sums[fact.index] = self.sum
         return wrong
@@ -73,6 +75,14 @@ class FileTreeModel:
             return f"{fact.path} is there already"
         self._make(parent(fact.path))
         self._put(fact.path, [])
+        return ""
+
+    def _from_dataset(self, fact: Any) -> str:
+        if self._is_taken(fact.other):
+            return f"{fact.other} is there already"
+        if not fact.other.startswith(_DATASET):
+            self._make(parent(fact.other))
+            self._put(fact.other, [])
         return ""
 
     def _directory(self, fact: Any) -> str:

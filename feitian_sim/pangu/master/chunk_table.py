@@ -45,6 +45,8 @@ class ChunkTable:
 
     def __init__(self, code: Redundancy | None = None) -> None:
         self.count = 0
+        #: The chunks below this number are those of the dataset.
+        self.preloaded = 0
         #: The stripes, if the cell has a code.
         self.stripes = None if code is None else StripeTable(code)
         #: Every chunk whose version was raised, in order.
@@ -113,7 +115,7 @@ class ChunkTable:
             self.stripes.load(len(lengths))
             lengths = with_parities(lengths, self.stripes.code)
         self._coded = constant(self.stripes is not None, len(lengths), np.bool_)
-        self.count = len(lengths)
+        self.count = self.preloaded = len(lengths)
         self._version = constant(1, self.count, np.int8)
         self._length = lengths.view()
         self._length.flags.writeable = False

@@ -72,8 +72,9 @@ def tree_told(member: str, state: MasterState, why: str) -> TreeTold:
     total, chunks = 0, state.chunks
     for directory, files in state.namespace.made():
         total ^= _hash(f"d {directory}")
-        for path, held in files:
-            kept = state.namespace.kept(path)
+        for path, all_held in files:
+            # A file that was moved out of the dataset counts without the dataset's chunks.
+            held, kept = [chunk for chunk in all_held if chunk >= chunks.preloaded], state.namespace.kept(path)
             named = [f"{chunk}:{kept[chunk]}" if chunk in kept else str(chunk) for chunk in held]
             total ^= _hash(" ".join(["f", path, *named]))
             for chunk in filter(chunks.knows, held):
