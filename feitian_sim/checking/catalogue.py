@@ -118,13 +118,19 @@ def invariants_for(config: CheckConfig, parts: Collection[str], more: Iterable[t
 
 def known_ids(more: Iterable[type[Invariant]] = ()) -> tuple[str, ...]:
     """The ids of all invariants."""
+    return (*(one.id for one in known_invariants()), *(one.id for one in more))
+
+
+def known_invariants() -> list[Invariant]:
+    """One of each built-in invariant, those of recovery included."""
     whole: dict[str, Any] = {"liveness": {"after": "1s", "core": ["r0/m0"]}}
-    return (*(one.id for one in _all(CheckConfig.model_validate(whole))), *(one.id for one in more))
+    return _all(CheckConfig.model_validate(whole))
 
 
 def safety_ids(more: Iterable[type[Invariant]] = ()) -> tuple[str, ...]:
     """The ids of the invariants that need no healthy core."""
-    return tuple(one.id for one in (*_all(CheckConfig()), *more) if one.when != "liveness")
+    kinds = [*(type(one) for one in _all(CheckConfig())), *more]
+    return tuple(one.id for one in kinds if one.when != "liveness")
 
 
 def _all(config: CheckConfig) -> list[Invariant]:

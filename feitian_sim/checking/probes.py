@@ -24,6 +24,9 @@ _PART_OF = {
     "nuwa.watch_set": "nuwa-history",
     "nuwa.notice": "nuwa-history",
     "history": "nuwa-history",
+    **dict.fromkeys(
+        ("pangu.stripe_coded", "pangu.coding_failed", "pangu.piece_rebuilt", "pangu.degraded_read"), "pangu.code"
+    ),
     "pangu.log_appended": "log-history",
     "pangu.blocks_opened": "block-history",
     "kuafu.rpc_ended": "rpc",

@@ -10,7 +10,7 @@ from feitian_sim.checking.invariant import Invariant
 _WRITES = "add a load of kind write or append"
 _REPAIRS = (
     "a chunk server that holds chunks must be declared dead: make pangu.heartbeat.timeout and pangu.repair.delay "
-    "shorter than a second, or add a machine-crash that lasts longer than both"
+    "shorter than a second, or add a machine-crash that lasts longer than both, with check.keep_faults: true"
 )
 _SURPLUS = f"{_REPAIRS}; it must come back after the repair"
 _CODED = "chunks must be coded during the run: write whole stripes early"
@@ -25,7 +25,7 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
     {
         **dict.fromkeys(("PG1", "PG5", "PG5D", "PG6", "PG7", "PG8T", "PG11"), _WRITES),
         **dict.fromkeys(("PG17", "PG18", "PG19", "PG20"), _CODED),
-        **dict.fromkeys(("FX1", "FX2", "FX5", "FX6", "FX8s", "FX10j", "FX11", "FX12", "FX13", "FX14", "FX20"), _JOBS),
+        **dict.fromkeys(("FX1", "FX2", "FX5", "FX6", "FX8s", "FX11", "FX12", "FX13", "FX14", "FX20"), _JOBS),
         **dict.fromkeys(("DY1", "DY2", "DY3", "DY3R", "DY4", "DY5"), _ROLLOUT),
         **dict.fromkeys(("NW10", "NW10a", "NW10L"), _WATCHES),
         **dict.fromkeys(("FX15", "FX16"), _PACKAGES),
@@ -71,6 +71,8 @@ _REMEDIES: Mapping[str, str] = MappingProxyType(
         "FX3": "a process must be preempted: add jobs of two priorities that need more than the cluster has",
         "FX4": "add jobs with two tasks, of which one depends on the other",
         "FX8": "a master must fail over while jobs run: choose the profile crash-heavy, or let the jobs run longer",
+        "FX10j": "a job must blacklist a machine: give it more instances than the cluster runs at once, so that it "
+        "starts workers while they fail, and make fuxi.tubo.launch_timeout shorter than the faults",
         "FX10": "a machine must be disabled: choose a profile that draws process-launch-fail",
         "FX11a": "a request must wait: add jobs that need more than the cluster has",
         "SN2": "an alarm must fire: add a rule for silent machines with a time shorter than the faults",

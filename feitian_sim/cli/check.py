@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import shlex
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -23,6 +25,8 @@ if TYPE_CHECKING:
 _DEFAULT = Path("scenarios/check/platform.yaml")
 #: Number of failing seeds that are shrunk; the others are only named.
 _SHRUNK = 3
+#: Most faults, events and situations that are printed in one list.
+_LINES = 8
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +82,8 @@ def check_command(
 ) -> ExitCode:
     """Run each FILE under random faults and report the invariants that did not hold; the exit code is then 1.
 
-    A folder stands for all scenarios in it. The coverage is that of all of them together.
+    A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
+    scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
     """
     from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt
     from feitian_sim.experiments.check.trial import Arena
@@ -106,7 +111,7 @@ def check_command(
             leaks = _leaks(arena, first, min(double, seeds), found)
             results.append(_Checked(arena, found, [] if no_shrink else _kept(arena, found, output), leaks))
         if not as_json:
-            _print(results[-1], first)
+            _print(results[-1], first, overrides)
     _finish(results, coverage, as_json)
     return ExitCode.FAILED if any(one.failed for one in results) else ExitCode.DONE
 
@@ -201,7 +206,8 @@ def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
     return kept
 
 
-def _print(checked: _Checked, first: int) -> None:
+def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
+    from feitian_sim.checking.catalogue import known_invariants
     from feitian_sim.experiments.check.seed_search import remedies
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
@@ -211,23 +217,34 @@ def _print(checked: _Checked, first: int) -> None:
         click.echo(f"\nseed {one.finding.seed} violates {one.finding.invariant}: {one.finding.claim}")
         click.echo(f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}")
         click.echo(f"  shrunk in {shrunk.runs} runs to {shrunk.faults} faults and {shrunk.operations} operations")
-        for line in one.facts[-8:]:
+        for fault in shrunk.trial.faults[:_LINES]:
+            click.echo(f"    fault: {json.dumps(fault)[:150]}")
+        click.echo("  the last events:")
+        for line in one.facts[-_LINES:]:
             click.echo(f"    {line[:150]}")
         again = "" if one.replays else "   (but this run does NOT violate it)"
         click.echo(f"  replay it: feitian run {one.path}{again}")
     rest = [finding for finding in found.failed if all(finding.seed != one.finding.seed for one in kept)]
+    command = shlex.join(["feitian", "check", str(path), *(word for one in overrides for word in ("--set", one))])
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.invariant} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
-        click.echo(f"  replay it: feitian check {path} --profile {arena.profile} --seed {finding.seed} --seeds 1")
+        click.echo(f"  replay it: {command} --profile {arena.profile} --seed {finding.seed} --seeds 1")
+    if found.failed:
+        failed = [finding.invariant for finding in found.failed]
+        if slow := [one.id for one in known_invariants() if one.when == "liveness" and one.id in failed]:
+            click.echo(f"note: if {', '.join(slow)} held with a longer check.converge, recovery was slow and not stalled")
     if arena.note:
         click.echo(f"note: {arena.note}")
     for leak in leaks:
         click.echo(f"not repeatable: {leak}")
-    for name, (claim, remedy) in remedies(arena, found.unjudged).items():
+    # A violation ends its run, so much is not judged for that reason alone.
+    is_cut_short = len(found.failed) * 2 > found.seeds
+    for name, (claim, remedy) in remedies(arena, () if is_cut_short else found.unjudged).items():
         click.echo(f"never judged: {name}: {claim}")
         click.echo(f"  to have it judged: {'' if _unjudged(found) else 'run more seeds, or '}{remedy}")
     if unreached := found.unreached:
-        click.echo(f"never reached: {'; '.join(unreached[:8])}{' ...' if len(unreached) > 8 else ''}")
+        more = f"; {len(unreached) - _LINES} more with --json" if len(unreached) > _LINES else ""
+        click.echo(f"never reached (situations that no seed met): {'; '.join(unreached[:_LINES])}{more}")
     rows = [
         ("seeds run", str(found.seeds), f"from {first}, profile {arena.profile}"),
         ("seeds that failed", str(len(found.failed)), ""),
@@ -235,7 +252,7 @@ def _print(checked: _Checked, first: int) -> None:
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
     ]
     click.echo("")
-    print_table(("", "", ""), rows)
+    print_table((arena.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 
 
 def _document(checked: _Checked) -> dict[str, Any]:

@@ -11,15 +11,15 @@ from feitian_sim.cli.output import print_json, print_table
 if TYPE_CHECKING:
     from feitian_sim.scenario.explain import Explanation
 
-KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "figures")
+KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "figures", "invariants")
 
 
-@click.command("list", short_help="List scenarios, faults, policies, workloads, metrics or figures.")
+@click.command("list", short_help="List scenarios, faults, policies, workloads, metrics and more.")
 @click.argument("kind", type=click.Choice(KINDS), metavar="|".join(KINDS))
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def list_command(kind: str, as_json: bool) -> None:
-    """List all scenarios, faults, policies, workloads, metrics, or figures that alarm rules can watch; `feitian explain
-    NAME` explains each."""
+    """List all scenarios, faults, policies, workloads, metrics, figures that alarm rules can watch, or invariants;
+    `feitian explain NAME` explains each."""
     rows = _rows(kind)
     if as_json:
         print_json({"schema_version": 1, kind: [dict(zip(_columns(kind), row, strict=True)) for row in rows]})
@@ -44,6 +44,10 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
         from feitian_sim.shennong.figures import FIGURES, GIVEN
 
         return [(figure.name, figure.unit, figure.definition) for figure in (*FIGURES.values(), *GIVEN.values())]
+    if kind == "invariants":
+        from feitian_sim.checking.catalogue import known_invariants
+
+        return sorted((one.id, one.claim) for one in known_invariants())
     if kind == "policies":
         return _policies()
     from feitian_sim.scenario.explain import explain

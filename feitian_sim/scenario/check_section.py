@@ -25,7 +25,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
     ids = known_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
     for name in check.invariants or ():
         if name not in ids:
-            yield draft.problem(("check", "invariants"), _unknown("invariant", name, ids))
+            yield draft.problem(("check", "invariants"), _unknown("invariant", name, ids, "feitian list invariants"))
     if check.profile not in PROFILES:
         yield draft.problem(("check", "profile"), _unknown("profile", check.profile, tuple(PROFILES)))
     names = tuple(load_names(scenario.load))
@@ -34,8 +34,11 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("check", "sometimes", name), _unknown("load", name, names))
     draws = check.invariants is None and check.liveness is None and check.profile != "none"
     if draws and check.faults_until + check.converge >= scenario.duration:
+        until_s, converge_s, duration_s = (one / 1e9 for one in (check.faults_until, check.converge, scenario.duration))
         yield draft.problem(
-            ("check", "converge"), "faults_until and converge together must leave time before the end to judge: duration"
+            ("check", "converge"),
+            f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to judge: "
+            f"make duration ({duration_s:g}s) longer than {until_s + converge_s:g}s, or one of them shorter",
         )
     # The smallest group survives least, so what is right for it is right for all.
     for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):
@@ -62,7 +65,7 @@ def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
     )
 
 
-def _unknown(what: str, found: str, names: tuple[str, ...]) -> str:
+def _unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
     near = get_close_matches(found, names, n=1)
     hint = f", did you mean {near[0]}?" if near else ""
-    return f"there is no {what} {found!r}{hint} ({', '.join(names)})"
+    return f"there is no {what} {found!r}{hint} ({see or ', '.join(names) or 'there is none'})"

@@ -14,6 +14,8 @@ from typing import get_type_hints
 
 from pydantic import BaseModel
 
+from feitian_sim.checking.catalogue import known_ids, known_invariants
+from feitian_sim.checking.remedies import remedy
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.scenario.explain import Explanation, explain, explain_model, in_words, keys
 from feitian_sim.scenario.metrics import library
@@ -59,6 +61,12 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         found.append(_explain_facts(fact_kinds()[name]))
     if figure := {**FIGURES, **GIVEN}.get(name):
         found.append(Explanation(name, f"a figure of each {figure.of}", figure.unit, "", "", figure.definition))
+    for one in known_invariants():
+        if one.id == name:
+            kind = f"an invariant of {'recovery' if one.when == 'liveness' else 'safety'}"
+            found.append(
+                Explanation(name, kind, "", "", "", f"It claims: {one.claim}.\n  To have it judged: {remedy(one)}.")
+            )
     for key, table in CHOICES.items():
         if name in table:
             found.append(explain_model(name, table[name], f"a policy, as in {key}: {name}"))
@@ -77,7 +85,7 @@ def _is_key(section: str, name: str) -> bool:
 
 def _with_nearest(name: str, refusal: str) -> str:
     ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
-    near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids])
+    near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids, *known_ids()])
     # The nearest key may be nearer still: it was looked for where the rest of the name leads.
     key = re.search(r"did you mean '([^']+)'", refusal)
     near = nearest(name, [one for one in (near, key and key[1]) if one])

@@ -18,7 +18,7 @@ _VALUES_TRIED = 64
 
 
 def axes_are_valid(draft: Draft) -> Iterator[Problem]:
-    """The problems of the section ``sweep``; called when the scenario has no others."""
+    """The problems of ``sweep`` and ``check.knobs``; called when the scenario has no others."""
     for key, values in draft.scenario.sweep.items():
         path = key_path(key)
         if path is None or path[0] in {"sweep", "extends", "name", "seed", "runs"}:
@@ -26,10 +26,15 @@ def axes_are_valid(draft: Draft) -> Iterator[Problem]:
             message = f"{key!r} is not a key that can be swept{suggestion(key, names)}"
             yield draft.problem(("sweep", key), message, at_key=True)
             continue
-        yield from _axis(draft, key, values)
+        yield from _axis(draft, ("sweep",), key, values)
+    for key, values in draft.scenario.check.knobs.items() if draft.scenario.check is not None else ():
+        if key_path(key) is None:
+            yield draft.problem(("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True)
+        else:
+            yield from _axis(draft, ("check", "knobs"), key, values)
 
 
-def _axis(draft: Draft, key: str, values: tuple[Any, ...]) -> Iterator[Problem]:
+def _axis(draft: Draft, section: tuple[str, ...], key: str, values: tuple[Any, ...]) -> Iterator[Problem]:
     path, model = key_path(key), type(draft.scenario)
     assert path is not None, key
     seen: set[str] = set()
@@ -39,11 +44,11 @@ def _axis(draft: Draft, key: str, values: tuple[Any, ...]) -> Iterator[Problem]:
         try:
             put(trial, path, copy.deepcopy(value), partial(default_at, model))
         except ScenarioProblems as error:
-            yield draft.problem(("sweep", key), error.problems[0].message, at_key=True)
+            yield draft.problem((*section, key), error.problems[0].message, at_key=True)
             return
         for problem in draft_of(trial, model)[1]:
             about_key = problem.message.startswith("unknown key")
             if problem.message not in seen:
                 seen.add(problem.message)
-                at = ("sweep", key) if about_key else ("sweep", key, index)
+                at: tuple[str | int, ...] = (*section, key) if about_key else (*section, key, index)
                 yield draft.problem(at, problem.message, at_key=about_key)

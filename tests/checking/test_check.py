@@ -215,3 +215,43 @@ def test_a_run_whose_time_stands_still_is_stopped():
     arena = Arena(load(_NUWA, ["check.invariants=[NW1]"]))
     finding = judge(arena, arena.trial(0), lambda sim: sim.call_later(1000, spin, sim))
     assert (finding.invariant, finding.time_ns) == ("G8", 1000)
+
+
+def test_a_file_that_was_moved_out_of_the_dataset_is_in_the_tree_of_the_next_master():
+    """OTS renames its preloaded files."""
+    text = """
+name: moved
+duration: 20s
+cluster: {racks: 4, machines_per_rack: 2}
+pangu: {dataset: {bytes: 64MiB, file_size: 32MiB}}
+fuxi: {}
+ots: {workers: 2, tables: [{name: usertable, records: 1000, partitions: 2}]}
+faults: [{kind: process-kill, at: 8s, target: {leader: pangu.master}}]
+check: {keep_faults: true, profile: none, invariants: [PG8T]}
+"""
+    arena = Arena(load_text(text))
+    finding = judge(arena, arena.trial(0))
+    assert not finding.failed, finding.text
+    assert finding.probes["a master took over"]
+    assert finding.probes["a file was renamed"]
+
+
+def test_a_misspelt_knob_is_refused_with_its_line():
+    with pytest.raises(ScenarioError, match=r":7:\d+: unknown key 'windw'.*did you mean 'window'"):
+        load_text(f"{_USUAL}duration: 20s\ncheck: {{knobs: {{nuwa.log.windw: [1, 2]}}}}\n")
+
+
+def test_the_line_that_replays_a_seed_has_the_settings(tmp_path: Path, capsys: pytest.CaptureFixture[str]):
+    file = tmp_path / "usual.yaml"
+    file.write_text(f"{_USUAL}duration: 20s\ncheck: {{}}\n")
+    invoke(["check", str(file), "--set", "check.converge=5s", "--seed", "3", "-n", "1", "--no-shrink", "--double", "0"])
+    out = capsys.readouterr().out
+    assert f"replay it: feitian check {file} --set check.converge=5s --profile swarm --seed 3" in out
+    assert "FAILED" in out
+
+
+def test_an_invariant_can_be_looked_up(capsys: pytest.CaptureFixture[str]):
+    assert invoke(["explain", "ZG8"]) == invoke(["list", "invariants"]) == 0
+    out = capsys.readouterr().out
+    assert "zhongkui.renew_before" in out
+    assert "PG10" in out

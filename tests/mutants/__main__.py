@@ -37,6 +37,7 @@ def main() -> int:
             _print_row(rows[-1])
     _print_foot(rows)
     if not given.ids:
+        _print_left_out()
         for line in idle_words(rows, JUSTIFIED):
             print(line)
     whole = not given.ids and plan.beginnings >= BEGINNINGS
@@ -64,6 +65,11 @@ def _positive(text: str) -> int:
 
 
 def _print_head() -> None:
+    print(
+        "Each bug is hunted from some beginnings (first seeds). caught: from how many. by: the invariant that found it.\n"
+        "seeds: how many it took. faults, ops: what is left after shrinking. replays: how often that failed again.\n"
+        "CPU s, shrink: processor seconds to hunt and to shrink, without the replays.\n"
+    )
     print(
         f"{'id':8}{'caught':8}{'by':22}{'seeds: median':>14}{'worst':>7}{'at seed':>9}{'faults':>8}{'ops':>5}"
         f"{'replays':>9}{'CPU s':>8}{'shrink':>8}  bug"
@@ -99,6 +105,9 @@ def _print_foot(rows: Sequence[Row]) -> None:
             print(f"FAILS WITHOUT THE BUG: {row.innocent} seeds on which {row.id} was hunted")
         if row.unexpected:
             print(f"found by another than expected (!): {row.id}: {', '.join(row.unexpected)}")
+
+
+def _print_left_out() -> None:
     for kind, table in (("equivalent", EQUIVALENT), ("not here", NOT_HERE)):
         for name, why in table.items():
             print(f"{kind}: {name}: {why}")

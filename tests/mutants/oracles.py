@@ -11,7 +11,7 @@ from tests.mutants.row import Row
 
 def finder_words(rows: Sequence[Row]) -> Iterator[str]:
     """For each invariant the bugs that it is the first to find from every beginning, and those that nobody else finds."""
-    yield "invariant    first to find, from every beginning (* nobody else does, measured without it)"
+    yield "invariant    first to find, from every beginning (with --ablate, * marks a bug that no other invariant finds)"
     for oracle in (*known_ids(), UNHANDLED):
         found = [_word(row, oracle) for row in rows if row.caught and row.by == {oracle: row.restarts}]
         if found:

@@ -104,8 +104,12 @@ def replayed(loaded: Loaded) -> str:
 def facts_before(arena: Arena, trial: Trial) -> tuple[str, ...]:
     """The last facts before the violation; the run is repeated, because facts are not kept during the search."""
     lines: list[str] = []
+    every_ns = arena.loaded.scenario.sampling_ns
 
     def note(now_ns: int, fact: Any) -> None:
+        if not now_ns % every_ns:
+            # Samples would hide what has happened.
+            return
         said = ", ".join(f"{name} {getattr(fact, field)}" for name, field in _fields(fact))
         lines.append(f"{now_ns / 1e9:12.6f} s  {fact.kind}: {said}")
         if len(lines) > 4 * _CONTEXT:

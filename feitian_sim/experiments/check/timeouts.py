@@ -12,6 +12,7 @@ from feitian_sim.scenario import Scenario
 _KEYS = (
     "pangu.election.session",
     "pangu.heartbeat.timeout",
+    "pangu.client.data_deadline",
     "pangu.lease",
     "pangu.repair.retry_after",
     "fuxi.session",
