@@ -94,6 +94,7 @@ class Controller:
     def end(self) -> None:
         """End the term: another master leads, or may."""
         self._is_over = True
+        self._moves.end()
 
     def look(self) -> None:
         """Begin the next step of the rollout, if its time has come."""

@@ -77,7 +77,6 @@ class DayuMaster:
     def _open_log(self) -> None:
         parts, process = self._parts, self.process
         self.database = parts.database()
-        self._operators = parts.operators(process)
         # Readers that know more than this server does.
         self._waiting: list[IncomingCall] = []
         self._log = ReplicatedLog(
@@ -105,7 +104,7 @@ class DayuMaster:
         parts = self._parts
         self.epoch = epoch
         gate = parts.gate(self.process)
-        self.controller = Controller(self.process, self.database, self, gate, self._operators, parts.config)
+        self.controller = Controller(self.process, self.database, self, gate, parts.operators(self.process), parts.config)
         self.controller.begin()
 
     def _follows(self) -> None:

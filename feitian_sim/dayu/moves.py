@@ -22,6 +22,10 @@ Step = Callable[[str, Callable[[], object]], object]
 class Operators(Protocol):
     """The operators of the platform's parts, in one process."""
 
+    def end(self) -> None:
+        """Give up all orders that are not answered yet: repeated later, they could undo those of the next controller."""
+        ...
+
     def steps(self, move: Move) -> Iterable[Step]:
         """Steps of a move that the parts carry out, in order."""
         ...
@@ -59,6 +63,12 @@ class MachineMoves:
         self._install = install
         self._remove = remove
         self._begun: dict[str, Move] = {}
+        self._is_over = False
+
+    def end(self) -> None:
+        """Take no further step: another controller may lead."""
+        self._is_over = True
+        self._operators.end()
 
     def look(self) -> None:
         """Begin the moves that were ordered."""
@@ -74,7 +84,7 @@ class MachineMoves:
                 self._go_on(machine, move, steps)
 
     def _go_on(self, machine: str, move: Move, steps: list[Step]) -> None:
-        if self._database.moving.get(machine) != move:
+        if self._database.moving.get(machine) != move or self._is_over:
             return
         if steps:
             steps[0](machine, partial(self._go_on, machine, move, steps[1:]))

@@ -25,18 +25,19 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class PlatformOperators:
-    """The operators of one master, as a part of its process."""
+    """The operators of one term of a master, as a part of its process."""
 
     def __init__(self, context: CellContext, process: ServerProcess) -> None:
         self._context = context
         self._process = process
+        self._owner = process.owner.part(f"dayu.operators@{process.machine.name}")
         self._has_pangu = context.find(PanguCell) is not None
         self._has_fuxi = context.find(FuxiCell) is not None
 
     @cached_property
     def _endpoint(self) -> Endpoint:
         process, context = self._process, self._context
-        return context.kuafu.endpoint(process.owner, process.machine, MOVES_PORT, context.identities.operator())
+        return context.kuafu.endpoint(self._owner, process.machine, MOVES_PORT, context.identities.operator())
 
     @cached_property
     def _pangu(self) -> Operator:
@@ -45,6 +46,10 @@ class PlatformOperators:
     @cached_property
     def _fuxi(self) -> FuxiOperator:
         return self._context.cell(FuxiCell).operator(self._endpoint)
+
+    def end(self) -> None:
+        """See :class:`~feitian_sim.dayu.moves.Operators`."""
+        self._owner.kill()
 
     def steps(self, move: Move) -> Iterator[Step]:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
@@ -62,6 +67,8 @@ class PlatformOperators:
 
     def vacate(self, machine: str, role: str, done: Callable[[], object], *, is_back: bool = False) -> None:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
+        if not self._owner.alive:
+            return
         vacate = self._context.vacating.get(role)
         if vacate is None:
             done()
@@ -88,6 +95,8 @@ class PlatformOperators:
 
     def replace(self, machine: str, successor: str, done: Callable[[], object]) -> None:
         """See :class:`~feitian_sim.dayu.moves.Operators`."""
+        if not self._owner.alive:
+            return
         leaving, joining = (f"tcp://{name}:{NUWA_PORT}" for name in (machine, successor))
         self._context.cell(NuwaCell).operator(self._endpoint).replace(leaving, joining, lambda _: done())
 
