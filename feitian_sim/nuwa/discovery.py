@@ -52,17 +52,24 @@ class Registration:
         self._client = client
         self._path = directory_of(service) + name
         self._address = address
+        self._is_wanted = False
 
     def register(self) -> None:
         """Register the server. An entry of the same name from an earlier session is replaced."""
-        self._client.create(self._path, self._address.encode(), self._registered, ephemeral=True)
+        self._is_wanted = True
+        self._create()
+
+    def _create(self, _: Answer | None = None) -> None:
+        if self._is_wanted:
+            self._client.create(self._path, self._address.encode(), self._registered, ephemeral=True)
 
     def _registered(self, answer: Answer) -> None:
         if answer.error == "exists":
-            self._client.delete(self._path, lambda _: self.register())
+            self._client.delete(self._path, self._create)
 
     def withdraw(self) -> None:
         """Remove the registration."""
+        self._is_wanted = False
         self._client.delete(self._path, _ignore)
 
 

@@ -15,11 +15,11 @@ _MOVES = "scenarios/check/moves.yaml"
 
 
 def _listed_for_ever(patch: Patch, hit: Hit) -> None:
-    def register(self: Registration) -> None:
+    def create(self: Registration, _: object = None) -> None:
         hit()
         self._client.create(self._path, self._address.encode(), self._registered, ephemeral=False)
 
-    patch.setattr(Registration, "register", register)
+    patch.setattr(Registration, "_create", create)
 
 
 def _found_once(patch: Patch, hit: Hit) -> None:

@@ -1,0 +1,185 @@
+name: registration-outlasts-resignation
+question: Is a leader's entry gone when it resigns while it replaces an older entry?
+seed: 161
+duration: 32s
+sample_every: 30s
+cluster:
+  racks: 4
+  machines_per_rack: 2
+  machine:
+    cores: 8
+    memory: 32GiB
+    disks: 1
+    disk: {write_bandwidth: 500MB/s, read_bandwidth: 500MB/s, seek: 1ms, sync_latency: 10ms, half_duplex: false}
+    nic: 10Gbit/s
+  network: {kind: tree, stall_timeout: 500ms}
+  clients: {machines: 3}
+kuafu: {keepalive: 500ms, retransmit: 20ms}
+nuwa:
+  servers: 3
+  session: 800ms
+  request_deadline: 200ms
+  retry: 30ms
+  longest_retry: 150ms
+  log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
+zhongkui: {servers: 1}
+pangu:
+  masters: 3
+  replicas: 3
+  chunk_size: 1MiB
+  lease: 500ms
+  report_every: 1500ms
+  scrub: {every: 3s}
+  election: {session: 800ms, retry: 100ms}
+  heartbeat: {every: 200ms, timeout: 800ms, scan: 100ms}
+  repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
+  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  writer_lease: 400ms
+  block_file: {slow_after: 150ms}
+fuxi:
+  masters: 2
+  session: 1500ms
+  rebuild: 1s
+  call: 500ms
+  retry: 200ms
+  heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
+  application_master: {start: 300ms}
+  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
+  services:
+    lease: 2500ms
+    renew_every: 400ms
+    session: 1200ms
+    gather: 3s
+    look_every: 500ms
+    settle: 1s
+    client: {call: 40ms, backoff: 20ms}
+ots: null
+load:
+- kind: web
+  name: users
+  application: app
+  start: 3s
+  stop: 18s
+  arrival: {kind: poisson, rate: 20/s}
+  visit: 3
+  think: 100ms
+  patience: 4s
+  processes: 3
+- {kind: wrong-requests, name: wrong, service: ace, think: 2s}
+- {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
+- kind: web
+  name: after
+  application: app
+  start: 25s
+  stop: 29s
+  arrival: {kind: poisson, rate: 20/s}
+  visit: 3
+  think: 100ms
+  patience: 4s
+  processes: 3
+check:
+  profile: none
+  faults_until: 16s
+  converge: 8s
+  budget: {servers_down: 1, disks_lost: 0}
+  ties: true
+  liveness:
+    after: 16000000us
+    core: [r0/m0, r1/m0, r1/m1, r2/m0, r2/m1, r3/m0, r3/m1, clients/m0, clients/m1, clients/m2]
+    elide: true
+ecs:
+  servers: 3
+  session: 800ms
+  flavours:
+    small: {cores: 1, memory: 64MiB}
+    large: {cores: 2, memory: 128MiB}
+    vast: {cores: 1, memory: 64GiB}
+    whole: {cores: 64, memory: 64MiB}
+  quota: {cores: 64}
+  images:
+    tiny: {size: 256KiB, boot_read: 128KiB, boot_cpu: 50ms}
+  system_disk: 1GiB
+  hosts:
+    resources: {cpu: 3, memory: 512MiB}
+    heartbeat: 300ms
+    lease: 1800ms
+    timeout: 2700ms
+  migration: {downtime: 20ms, rounds: 5}
+  client: {deadline: 8s}
+ace:
+  servers: 3
+  routers: 3
+  session: 800ms
+  report: 500ms
+  applications:
+  - name: app
+    flavour: small
+    threads: 4
+    pages:
+      read:
+        steps:
+        - kind: compute
+          time: {kind: exponential, mean: 15ms}
+      buy:
+        steps:
+        - kind: compute
+          time: {kind: exponential, mean: 30ms}
+        sends: true
+    scale: {min: 2, max: 4, cpu: 15%, cool_down_out: 1s, cool_down_in: 2s}
+    versions:
+    - {version: '1.0', start: 100ms}
+    - {version: '1.1', start: 300ms, slower: 1.5}
+    releases:
+    - {at: 8s, version: '1.1'}
+    - {at: 13s, version: '1.0'}
+    - {at: 25500ms, version: '1.1'}
+    rollout: {soak: 300ms, drain: 250ms, healthy_within: 5s}
+    routing:
+      timeout: 600ms
+      queue_timeout: 2s
+      reload: 300ms
+      retries: 2
+      health: {every: 300ms, timeout: 200ms, fall: 2}
+  - name: broken
+    flavour: small
+    instances: 1
+    pages:
+      read:
+        steps:
+        - {kind: compute, time: 1ms}
+    versions:
+    - {version: '1.0', start: 100ms, errors: 100%}
+    - {version: '1.1', start: 100ms}
+    routing:
+      timeout: 600ms
+      queue_timeout: 1s
+      reload: 300ms
+      health: {every: 1s, timeout: 200ms, fall: 2}
+faults:
+- kind: network-partition
+  at: 3992128us
+  duration: 1334314us
+  direction: both
+  among: nuwa.server
+  split: majority
+  target: {leader: nuwa.server}
+- kind: rack-pdu
+  at: 2912102us
+  duration: 430745us
+  share: 0.7
+  target: {rack: r1}
+- kind: rack-pdu
+  at: 11423991us
+  duration: 1255108us
+  share: 0.3
+  target: {rack: r2}
+- kind: rack-pdu
+  at: 9545636us
+  duration: 301578us
+  share: 0.7
+  target: {rack: r2}
+- kind: network-flap
+  at: 8000000us
+  period: 2081ms
+  down: 0.8
+  target: {machine: r0/m1}
