@@ -37,6 +37,8 @@ class NothingAcknowledgedIsLost(Invariant):
         self._lost: dict[str, None] = {}
         self._damaged = 0
         self._told = 0
+        # Chunks of which the master has said that it knows no good replica. It keeps the damaged ones.
+        self._unavailable: dict[int, None] = {}
 
     @on("hardware.disk_failed")
     def _disk(self, now_ns: int, fact: Any) -> None:
@@ -51,10 +53,19 @@ class NothingAcknowledgedIsLost(Invariant):
     def _given_up(self, now_ns: int, fact: Any) -> None:
         self._told += 1
 
+    @on("pangu.chunk_unavailable")
+    def _away(self, now_ns: int, fact: Any) -> None:
+        self._unavailable[fact.chunk] = None
+
+    @on("pangu.chunk_available")
+    def _back(self, now_ns: int, fact: Any) -> None:
+        self._unavailable.pop(fact.chunk, None)
+
     @on("pangu.promises")
     def _judge(self, now_ns: int, fact: Any) -> None:
         self.evaluated += 1
-        if len(self._lost) + self._damaged > self._budget and (self._told or not fact.lost_bytes):
+        is_reported = self._told or (self._damaged and self._unavailable)
+        if len(self._lost) + self._damaged > self._budget and (is_reported or not fact.lost_bytes):
             return
         if fact.lost_metadata or fact.lost_bytes:
             lost = f"{fact.lost_bytes} files with lost bytes, {fact.lost_metadata} with lost names or chunks"

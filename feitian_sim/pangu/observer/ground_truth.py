@@ -265,6 +265,10 @@ class GroundTruth:
             held = keeper.store.holdings()[0].tolist()
             coming = context.coming_to(server)
             orphans = [chunk for chunk in held if server not in context.locations.servers(chunk) and chunk not in coming]
+            # Of a chunk without a good replica the master keeps whatever is left.
+            orphans = [
+                chunk for chunk in orphans if context.locations.copies(chunk) or not context.state.chunks.knows(chunk)
+            ]
             if keeper.machine.up:
                 self._sim.emit(ReplicasTold(keeper.machine.name, len(held), " ".join(map(str, orphans))))
 
