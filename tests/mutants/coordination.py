@@ -314,6 +314,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "etcd #17247",
         ("NW10a", "NW10", "NW10L"),
         _change_told_again,
+        "scenarios/check/watches.yaml",
     ),
     _m(
         "OWN-10",

@@ -214,7 +214,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("EC-08", "a host that has lost a disk can go on using it", "CloudStack #2722", ("EC2", "EC4", "EC5"),
        any_version, _HERE),
     _m("EC-09", "a disk is free before its host has given it up", "Nova, avoid-parallel-conflicting-api-operations",
-       ("EC10",), _free_before_it_is_given_up, _HERE),
+       ("EC10", "EC4"), _free_before_it_is_given_up, _HERE),
     _m("EC-10", "an instance that arrives goes on without asking the master", "QEMU 8e84865e",
        ("EC7", "EC3", "EC10"), _arrived_and_gone_on, _HERE),
     _m("EC-11", "files are deleted while a disk still has them", "found here, unplanted", ("EC10",),

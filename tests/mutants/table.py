@@ -122,6 +122,15 @@ JUSTIFIED: dict[str, str] = {
     "PG19": "PG21 sees a piece that was decoded wrongly when it is stored; this one alone judges the contents of parities",
     "ZG2": "ZG6 judges the same call at the server, before the attacker has its answer; this one needs no model of rights",
     "PG3c": "of a repair that stalls (OWN-312) PG3 tells first wherever the server has crashed; this one where it is only cut off",
+    "OT2": "FX7L sees a partition that nobody serves (OWN-300) first; this one judges what clients get for the rows they ask",
+    "OS2": "FX7L sees OWN-300 first; without it this one finds that bug in check/objects, by what clients get",
+    "RD5": "RG2 sees a database without a primary (OWN-410) before a client gives up; this one judges what clients get",
+    "EC2": "EC1 sees two hosts of an instance (EC-01), and EC4 a stale disk (EC-08), first; no planted bug has reached this one. "
+    "It judges the fencing itself, and is played in tests/checking/test_instance_invariants.py",
+    "EC8": "a place that is kept (EC-07) makes the master fail (G5) when it vacates that host; this one judges the books "
+    "also where no host is vacated",
+    "EC7": "it finds EC-12 first from most beginnings, and EC6 from the others",
+    "NW6b": "it finds NW-25 and CL-01 first from most beginnings; from the others their later effects show first",
     "core": "finds nothing by itself: it says which machines are healthy, and what runs on them",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",
 }  # fmt: skip

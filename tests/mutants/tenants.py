@@ -132,4 +132,12 @@ MUTANTS: tuple[Mutant, ...] = (
         "files",
         edit(FileRequests.truncate, "self.check_writer(request.path, request.client, now_ns)", "pass"),
     ),
+    _m(
+        430,
+        "a query that has ended keeps its place in its project's quota",
+        "generic",
+        ("OD4", "TN3"),
+        "queries",
+        edit(Queries._ended, "if query.id in self._running[project]:", "if False:"),
+    ),
 )
