@@ -33,6 +33,8 @@ class AcknowledgedWrites:
         self._by_chunk: dict[int, list[Extent]] = {}
         # By path: how many deletions and renamings have an outcome that no client knows yet.
         self._doubtful: dict[str, int] = {}
+        # By path: when the outcome of the last one became known.
+        self._removed_ns: dict[str, int] = {}
         # Everything that was ever sent to a chunk: it may stand there, acknowledged or not.
         self._issued: dict[int, dict[Extent, None]] = {}
         # Chunks that other files have too; and those of deleted files, of which nothing is known any more.
@@ -44,10 +46,14 @@ class AcknowledgedWrites:
         """Files that were acknowledged and not deleted since, in order of their acknowledgement."""
         return tuple(self._files.values())
 
-    def created(self, path: str) -> None:
-        """The master acknowledged that the file exists."""
-        if path not in self._doubtful:
+    def created(self, path: str, asked_ns: int) -> None:
+        """The master acknowledged that the file exists, to a request of ``asked_ns``."""
+        if self._is_untouched(path, asked_ns):
             self._files.setdefault(path, AcknowledgedFile(path))
+
+    def _is_untouched(self, path: str, since_ns: int) -> bool:
+        """Whether no client can have removed the path since then: an answer may come after a later one."""
+        return path not in self._doubtful and self._removed_ns.get(path, 0) <= since_ns
 
     def promise_of(self, path: str) -> AcknowledgedFile | None:
         """Acknowledged writes to the file of this path; None when there are none."""
@@ -59,9 +65,10 @@ class AcknowledgedWrites:
         self._files.pop(path, None)
         self._doubtful[path] = self._doubtful.get(path, 0) + 1
 
-    def removed(self, path: str) -> None:
+    def removed(self, path: str, now_ns: int) -> None:
         """The outcome of a deletion, renaming or truncation is known."""
         self._doubtful[path] -= 1
+        self._removed_ns[path] = now_ns
         if not self._doubtful[path]:
             del self._doubtful[path]
 
@@ -79,9 +86,9 @@ class AcknowledgedWrites:
                 self._by_chunk.pop(chunk, None)
                 self._forgotten.add(chunk)
 
-    def renamed(self, promised: AcknowledgedFile | None, path: str) -> None:
+    def renamed(self, promised: AcknowledgedFile | None, path: str, asked_ns: int) -> None:
         """The master acknowledged a renaming: what was acknowledged of the file is now under this path."""
-        if promised is not None and path not in self._doubtful:
+        if promised is not None and self._is_untouched(path, asked_ns):
             promised.path = path
             self._files[path] = promised
 

@@ -194,9 +194,10 @@ class PanguClient:
         return writer
 
     def _begin_log(self, writer: LogWriter, request: object, retry: RetryPolicy) -> Steps:
+        asked_ns = self._sim.now
         yield from self._master.ask(request, retry)
         retry.reset_backoff()
-        self._acknowledged.created(writer.path)
+        self._acknowledged.created(writer.path, asked_ns)
         yield from writer.begin(retry)
 
     def _log_writer(self, path: str) -> LogWriter:
@@ -259,7 +260,7 @@ class PanguClient:
         asked_ns, op = self._sim.now, "create" if is_new else "open"
         opened = yield from self._operation(op, request.path, 0, lambda p: self._master.ask(request, p))
         if is_new:
-            self._acknowledged.created(request.path)
+            self._acknowledged.created(request.path, asked_ns)
         if self._sim.facts.wants(BlocksOpened):
             self._sim.emit(BlocksOpened(request.holder, request.path, is_new))
         return BlockFile(self._blocks, request.path, request.holder, opened, asked_ns)
@@ -281,9 +282,9 @@ class PanguClient:
 
     def rename(self, path: str, new_path: str) -> Steps:
         """Rename a file; the new path must be free."""
-        promised = self._acknowledged.promise_of(path)
+        promised, asked_ns = self._acknowledged.promise_of(path), self._sim.now
         yield from self._take_away("rename", path, RenameFile(path, new_path, self._token()))
-        self._acknowledged.renamed(promised, new_path)
+        self._acknowledged.renamed(promised, new_path, asked_ns)
 
     def _change(self, op: str, path: str, message: object) -> Steps:
         # The master closes the file for it, which ends the lease that this client may have on its last chunk.
@@ -297,9 +298,9 @@ class PanguClient:
         try:
             yield from self._change(op, path, message)
         except PanguRefused:
-            self._acknowledged.removed(path)
+            self._acknowledged.removed(path, self._sim.now)
             raise
-        self._acknowledged.removed(path)
+        self._acknowledged.removed(path, self._sim.now)
 
     def _token(self) -> str:
         self._changes += 1

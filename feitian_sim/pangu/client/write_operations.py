@@ -65,8 +65,9 @@ class Writing:
     def create(self, path: str, retry: RetryPolicy) -> Steps:
         """Create an empty file."""
         self._writes += 1
+        asked_ns = retry.now_ns
         yield from self._master.ask(CreateFile(path, self._token), retry)
-        self._acknowledged.created(path)
+        self._acknowledged.created(path, asked_ns)
 
     @property
     def _token(self) -> str:
@@ -134,7 +135,7 @@ class Writing:
             if not has_failed:
                 if isinstance(request, BeginFile):
                     retry.reset_backoff()
-                    self._acknowledged.created(request.path)
+                    self._acknowledged.created(request.path, since_ns)
                 else:
                     # What was written before is sealed.
                     retry.progressed()
