@@ -197,6 +197,9 @@ class Applications:
     def _master_granted(self, app: AppState, machine: MachineState, _: int) -> None:
         context = self._context
         app.requested = False
+        if app.state == "ending":
+            # The unit is freed with all others when the end is kept.
+            return
         app.state = "starting"
         app.machine = machine.index
         app.attempt = max(app.attempt, (context.epoch - 1) * _ATTEMPTS) + 1
