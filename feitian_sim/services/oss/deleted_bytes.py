@@ -8,6 +8,7 @@ the note, and looks through the file instead.
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
+from contextlib import suppress
 from typing import Any
 
 from feitian_sim.kernel import Simulation
@@ -122,7 +123,9 @@ class DeletedBytes:
     def _write(self, file: str, count: Count) -> Steps:
         yield from self.write(file, count.size_bytes)
         if count.is_certain:
-            yield from self._notes.remove(count.note)
+            # A removal that fails may have happened nevertheless.
+            with suppress(OtsError):
+                yield from self._notes.remove(count.note)
         yield from self._on_change(file)
 
     def write(self, file: str, deleted_bytes: int, size_bytes: int = 0) -> Steps:

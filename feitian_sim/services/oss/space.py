@@ -7,6 +7,7 @@ than a given share of a full file is left, what is left is moved to other files,
 from __future__ import annotations
 
 from collections.abc import Callable, Generator, Iterable
+from contextlib import suppress
 from typing import Any
 
 from feitian_sim.kernel import SimulatedError, Simulation
@@ -123,7 +124,9 @@ class Space:
     def is_full(self, path: str, size_bytes: int, unused_bytes: int) -> Steps:
         """A shared file is complete, and the index names all that it will ever name of it: all but ``unused_bytes``."""
         yield from self._deleted.write(path, unused_bytes, size_bytes)
-        yield from self._notes.remove(path)
+        # A removal that fails may have happened nevertheless.
+        with suppress(SimulatedError):
+            yield from self._notes.remove(path)
         yield from self.look_at(path)
 
     def correct(self, path: str, size_bytes: int, deleted_bytes: int) -> Steps:
@@ -131,10 +134,13 @@ class Space:
         yield from self._deleted.write(path, deleted_bytes, size_bytes)
 
     def look_at(self, path: str) -> Steps:
-        """Rewrite a shared file if little is left of it."""
-        row: Any = yield from self._index.tables.get(FILES, (path,))
-        if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.living_below:
-            yield from self.rewrite(path)
+        """Rewrite a shared file if little is left of it. A look that fails is repeated: no note may ask for it."""
+        try:
+            row: Any = yield from self._index.tables.get(FILES, (path,))
+            if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.living_below:
+                yield from self.rewrite(path)
+        except SimulatedError:
+            self._notes.later(self._config.collect_every, self._notes.run, self.look_at(path))
 
     def forget_shared(self, path: str) -> Steps:
         """Delete a shared file in which nothing is left."""
