@@ -107,6 +107,11 @@ class ReplicasComeBack(Invariant):
         self._core = frozenset(config.liveness.core)
         self._closed_ns: dict[int, int] = {}
         self._damaged: Counter[int] = Counter()
+        self._found: dict[int, dict[str, None]] = {}
+
+    @on("pangu.corruption_found")
+    def _noticed(self, now_ns: int, fact: Any) -> None:
+        self._found.setdefault(fact.chunk, {})[fact.server] = None
 
     @on("hardware.disk_damaged")
     def _damage(self, now_ns: int, fact: Any) -> None:
@@ -129,7 +134,9 @@ class ReplicasComeBack(Invariant):
         if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
             # Damage is beyond the budget, and the core has no good copy to repair from. PG1 judges whether one is left.
             return
-        if len(holders) < min(self._wanted, fact.living_servers):
+        # Nobody can repair damage that no read and no scrub has met yet. PG13 judges the scrubs.
+        unnoticed = [one for one in fact.believed.split() if one not in (*holders, *self._found.get(fact.chunk, ()))]
+        if len(holders) + min(len(unnoticed), self._damaged[fact.chunk]) < min(self._wanted, fact.living_servers):
             where = " ".join(holders) or "no server"
             self.broken(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")
 
