@@ -50,7 +50,8 @@ fuxi:
   application_master: {cores: 0.5, start: 100ms, attempts: 30}
   tubo: {process_start: 100ms, patience: 3s, launch_timeout: 500ms}
   disable: {back_after: 1s}
-  jobs: {attempts: 40, adopt_within: 600ms}
+  jobs: {attempts: 40, adopt_within: 600ms, batch: 6s}  # a batch ends within check.converge
+  schedule: {adjust_every: 1s}
   services: {lease: 2s, renew_every: 500ms, session: 1200ms, gather: 1s, look_every: 1s, settle: 1s}
 shennong:
   session: 1200ms

@@ -5,7 +5,8 @@ question: Are clients of the file system served again soon after its masters hav
 description: >-
   For `feitian check`: the cell of `check/chunks.yaml`, whose clients give an operation up so soon that one which is begun when
   all is well again, and is never answered, has failed before the end.
-pangu: {client: {operation_deadline: 2s}}
+# A client avoids a silent server for longer than one that flaps stays away: there is time for few tries.
+pangu: {client: {operation_deadline: 2s, avoid: 2s}}
 check:
   profile: crash-heavy
   # Nothing rots here.

@@ -252,12 +252,12 @@ fuxi:
     preempts: true
     reclaims: true
     reclaim_every: 5s
-    adjust_every: 1m
+    adjust_every: 1s
   jobs:
     snapshot_every: 5s
     attempts: 40
     decision_cost: 25us
-    batch: 30s
+    batch: 6s
     worker_idle: 0s
     stream_after: 0.05
     stream_patience: 30s

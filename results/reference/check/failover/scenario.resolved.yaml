@@ -109,7 +109,9 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -135,6 +137,10 @@ pangu:
     retry: 100ms
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 1MiB
   placement: pangu
   lease: 500ms
@@ -184,7 +190,7 @@ pangu:
     call_deadline: 300ms
     data_deadline: 500ms
     operation_deadline: 2s
-    avoid: 400ms
+    avoid: 2s
     remember_locations: 1m
     backoff: 20ms
     backoff_max: 200ms
@@ -311,6 +317,8 @@ check:
   - PG10
   - PG11
   - PG12
+  - PG21
+  - PG22
   - G4
   profile: crash-heavy
   faults_until: 2500ms
@@ -318,7 +326,9 @@ check:
   budget:
     servers_down: 1
     disks_lost: 0
+    lost_instead: 0.0
     replicas: 3
+  keep_faults: false
   knobs: {}
   sometimes: {}
 expect: []
