@@ -23,7 +23,7 @@ class MachineCalls:
         self._lost: dict[str, int] = {}
 
     def lost(self, machine: str) -> None:
-        """Stop repeating calls to a machine that is lost."""
+        """Stop repeating calls to a machine that is lost, and ignore their answers."""
         self._lost[machine] = self._lost.get(machine, 0) + 1
 
     def start(self, machine: str, spec: WorkerSpec, workers: Sequence[int]) -> None:
@@ -47,10 +47,15 @@ class MachineCalls:
             if self._lost.get(machine, 0) == losses:
                 self._call(machine, address, message, heard)
 
+        def answered(reply: object) -> None:
+            # The FuxiMaster has taken back all that a lost machine reports.
+            if heard is not None and self._lost.get(machine, 0) == losses:
+                heard(reply)
+
         def failed(_: CallError) -> None:
             self._host.owner.call_later(self._host.config.retry, again)
 
-        self._host.endpoint.call(address, message, self._host.config.call, heard or nothing, failed)
+        self._host.endpoint.call(address, message, self._host.config.call, answered, failed)
 
 
 def nothing(_: object) -> None:
