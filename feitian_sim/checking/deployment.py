@@ -359,10 +359,12 @@ class RolloutsEnd(Invariant):
         self._has_packages = True
         # The last step of a rollout. A machine that comes and goes delays each step, and there are many.
         self._stepped_ns = 0
+        self._spreads_package = False
 
     @on("dayu.batch_ordered")
     def _next(self, now_ns: int, fact: Any) -> None:
         self._waits, self._stepped_ns = None, now_ns
+        self._spreads_package = fact.role.endswith(".package")
         for machine in fact.machines.split():
             self._ordered[machine, fact.role] = (now_ns, fact.version)
 
@@ -379,6 +381,8 @@ class RolloutsEnd(Invariant):
     def _open(self, now_ns: int, fact: Any) -> None:
         since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns)
         if fact.ends_as != "dayu.rollout_ended" or now_ns - since_ns < self._bound_ns or self._recoverable.why_not():
+            return
+        if self._spreads_package and not self._has_packages:
             return
         self.evaluated += 1
         if self._waits is None:

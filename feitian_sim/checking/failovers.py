@@ -24,7 +24,10 @@ class HealthyOnesGoOn(Invariant):
         self._known: dict[str, int] = {}
         self._taken_back: dict[tuple[str, int, str], int] = {}
         self._busy: dict[Name, str] = {}
-        self._done: dict[tuple[str, str], None] = {}
+        #: The first worker that has done each instance.
+        self._done: dict[tuple[str, str], Name] = {}
+        #: Workers that have done an instance that another has done too. Within a batch, the JobMaster stops them late.
+        self._raced: dict[Name, None] = {}
         self._alive: dict[str, dict[Name, None]] = {}
         self._doubled: dict[Name, str] = {}
         self._started_ns: dict[Name, int] = {}
@@ -83,7 +86,10 @@ class HealthyOnesGoOn(Invariant):
     def _work_done(self, now_ns: int, fact: Any) -> None:
         self._busy.pop(name_of(fact), None)
         if fact.ok:
-            self._done[fact.app, fact.piece.rpartition("/")[0]] = None
+            name = name_of(fact)
+            first = self._done.setdefault((fact.app, fact.piece.rpartition("/")[0]), name)
+            if first != name:
+                self._raced[first] = self._raced[name] = None
 
     # Processes
 
@@ -131,7 +137,7 @@ class HealthyOnesGoOn(Invariant):
 
     def _may_stop(self, fact: Any, piece: str) -> bool:
         instance = piece.rpartition("/")[0]
-        if (fact.app, instance) in self._done or (fact.app, fact.unit) in self._streams:
+        if (fact.app, instance) in self._done or name_of(fact) in self._raced or (fact.app, fact.unit) in self._streams:
             return True
         if self._taken_back.get((fact.app, fact.unit, fact.machine)) or fact.machine in self._drained:
             return True

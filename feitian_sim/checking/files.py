@@ -265,7 +265,7 @@ class FilesAreServedAgain(Invariant):
 
     @on("pangu.operation")
     def _ended(self, now_ns: int, fact: Any) -> None:
-        if fact.start_ns < self._from_ns or fact.op not in _JUDGED or fact.client in self._recorded:
+        if fact.start_ns < self._from_ns or fact.op not in _JUDGED or fact.client in self._recorded or not fact.load:
             return
         if fact.op not in ("read", "write") and self._writers.get(fact.path, fact.client) != fact.client:
             return

@@ -144,6 +144,8 @@ class DoneStaysDone(Invariant):
         self._seen = seen
         self._given: dict[tuple[str, int, int, int], tuple[str, int]] = {}
         self._begun: dict[tuple[str, str], None] = {}
+        # Jobs whose snapshot is deleted. A FuxiMaster that is cut off may still start a master for them.
+        self._ended: dict[str, None] = {}
 
     @on("fuxi.instance_ordered")
     def _ordered(self, now_ns: int, fact: Any) -> None:
@@ -167,7 +169,7 @@ class DoneStaysDone(Invariant):
     @on("fuxi.job_started")
     def _started(self, now_ns: int, fact: Any) -> None:
         job = self._seen.jobs.get(fact.job)
-        if job is None or fact.attempt != job.life or fact.attempt == 1:
+        if job is None or fact.attempt != job.life or fact.attempt == 1 or fact.job in self._ended:
             return
         self.evaluated += 1
         for task, instance in job.missing:
@@ -175,6 +177,7 @@ class DoneStaysDone(Invariant):
 
     @on("fuxi.app_ended")
     def _over(self, now_ns: int, fact: Any) -> None:
+        self._ended[fact.app] = None
         self._given = {key: worker for key, worker in self._given.items() if key[0] != fact.app}
         self._begun = {key: None for key in self._begun if key[0] != fact.app}
 
