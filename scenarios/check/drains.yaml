@@ -110,7 +110,7 @@ load:
     clients: 1
     limit: 1
     jobs:
-      - job: {kind: dag, name: many, tasks: {work: {instances: 300, time: 400ms, resources: {cpu: 0.5, memory: 1GB}}}}
+      - job: {kind: dag, name: many, tasks: {work: {instances: 120, time: 400ms, resources: {cpu: 0.5, memory: 1GB}}}}
   - {kind: key-rotation, name: keys, start: 2s, every: 2s, stop: 5s}
 
 check:

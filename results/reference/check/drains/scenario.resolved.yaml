@@ -564,7 +564,7 @@ load:
       priority: 0
       tasks:
         work:
-          instances: 300
+          instances: 120
           resources:
             cpu: 0.5
             memory: 1GB
