@@ -36,7 +36,7 @@ COMMANDS: dict[str, tuple[str, str]] = {
     "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
     "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
     "estimate": ("feitian_sim.cli.estimate", "Predict run time and memory."),
-    "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics or figures."),
+    "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
     "explain": ("feitian_sim.cli.reference", "Explain a key, a metric or an id."),
     "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),
     "init": ("feitian_sim.cli.init", "Write an example scenario to start from."),
