@@ -182,8 +182,9 @@ class Messenger:
         self._next_number = 0
         # Messages held before clogged links: when each would have arrived, the message and its path.
         self._held: list[tuple[int, _Message, tuple[int, ...]]] = []
-        # Messages over a slow card that may not be through yet: when each has left and arrives, the message, its path.
-        self._slowed: deque[tuple[int, int, _Message, tuple[int, ...]]] = deque()
+        # Messages over a slow card that may not be through yet: when each has left and arrives, the message, its path,
+        # and how long it waits for bulk transfers at the receiver.
+        self._slowed: deque[tuple[int, int, _Message, tuple[int, ...], int]] = deque()
         #: The fault injector for single messages, in a run whose scenario has such faults.
         self.injector: MessageInjector | None = None
         self._witness = MessageWitness(self._sim) if self._sim.facts.wants(MessageLeft) else None
@@ -289,23 +290,29 @@ class Messenger:
             elif on_loss is not None:
                 self._sim.call_later(there_ns - self._sim.now, on_loss, *args)
             return
-        card_ns = self._card_ns(path[-1], size_bytes)
+        card_ns, wait_ns = self._card_ns(path[-1], size_bytes), 0
         if receiver is not None and receiver.flows and (sender is None or sender.is_apart(receiver)):
-            there_ns += receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, card_ns)
+            wait_ns = receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, card_ns)
+            there_ns += wait_ns
         if fate.corrupt:
             drop = (pair, "checksum", on_loss, args)
-            self._post(there_ns, path, _Message(pair, card_ns, 0, 0, 0, self._drop, drop, self._lose_damaged), out_ns)
+            self._post(
+                there_ns, path, _Message(pair, card_ns, 0, 0, 0, self._drop, drop, self._lose_damaged), out_ns, wait_ns
+            )
             return
-        self._post(there_ns, path, _Message(pair, card_ns, take_ns, tail_ns, 0, deliver, args, on_loss), out_ns)
+        self._post(there_ns, path, _Message(pair, card_ns, take_ns, tail_ns, 0, deliver, args, on_loss), out_ns, wait_ns)
         for after_ns in fate.copies_ns:
             if on_copy is not None:
                 copy = _Message(pair, card_ns, take_ns, tail_ns, 0, on_copy, args, None)
             else:
                 copy = _Message(pair, card_ns, 0, 0, 0, self._drop, (pair, "sequence", None, ()), None)
-            self._post(there_ns + after_ns, path, copy, out_ns)
+            self._post(there_ns + after_ns, path, copy, out_ns, wait_ns)
 
-    def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0) -> None:
-        """Let a message arrive, or hold it before a clogged link. ``out_ns``: when it has left the sender's card."""
+    def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0, wait_ns: int = 0) -> None:
+        """Let a message arrive, or hold it before a clogged link.
+
+        ``out_ns``: when it has left the sender's card. ``wait_ns``: its wait for bulk transfers, up to ``there_ns``.
+        """
         links = self._network.links
         if links.is_clogged(path):
             self._held.append((there_ns, message, path))
@@ -314,7 +321,7 @@ class Messenger:
             slowed = self._slowed
             while slowed and _UNSERVED < slowed[0][2].through_ns <= self._sim.now:
                 slowed.popleft()
-            slowed.append((out_ns, there_ns, message, path))
+            slowed.append((out_ns, there_ns, message, path, wait_ns))
         message.due_ns = there_ns + message.card_ns + message.take_ns + message.tail_ns
         self._next_number += 1
         heappush(message.pair.inlet.coming, (there_ns, self._next_number, message))
@@ -330,20 +337,24 @@ class Messenger:
         """A link has become faster: the messages that wait for its card take ``ratio`` of their remaining time."""
         now_ns = self._sim.now
         slowed, self._slowed = self._slowed, deque()
-        for out_ns, there_ns, old, path in slowed:
+        for out_ns, there_ns, old, path, wait_ns in slowed:
             pair = old.pair
             if _UNSERVED < old.through_ns <= now_ns:
                 continue
             card_ns, gain_ns = old.card_ns, 0
             if path[0] == link and out_ns > now_ns:
                 gain_ns = int((out_ns - now_ns) * (1.0 - ratio))
+                out_ns -= gain_ns
             elif path[-1] == link:
-                card_ns = int(card_ns * ratio)
+                card_ns, wait_ns = int(card_ns * ratio), min(wait_ns, max(0, there_ns - now_ns))
+                gain_ns = int(wait_ns * (1.0 - ratio))
+                wait_ns -= gain_ns
                 pair.inlet.clear(now_ns)
             else:
-                self._slowed.append((out_ns, there_ns, old, path))
+                self._slowed.append((out_ns, there_ns, old, path, wait_ns))
                 continue
-            self._post(max(there_ns - gain_ns, now_ns), path, old.replaced(card_ns, old.take_ns), out_ns - gain_ns)
+            new = old.replaced(card_ns, old.take_ns)
+            self._post(max(there_ns - gain_ns, now_ns), path, new, out_ns, wait_ns)
         if link in self._shared:
             self._shared[link].speed_up(now_ns, ratio)
         outlet = self._outlet_at.get(link)
