@@ -6,7 +6,7 @@ import pytest
 
 from feitian_sim.checking.catalogue import known_ids
 from tests.mutants.first_try import FIRST_TRY, first_try_words
-from tests.mutants.mutant import Hunted, Mutant, hunted, shrunk
+from tests.mutants.mutant import Hunted, Mutant, hunted, planted, shrunk
 from tests.mutants.oracles import finder_words, idle, unjustified
 from tests.mutants.replay import Replays, replays
 from tests.mutants.row import Alone, Row
@@ -114,3 +114,9 @@ def test_an_invariant_that_is_first_to_find_nothing_must_say_why_it_is_there():
 
 def test_only_what_there_is_is_justified():
     assert set(JUSTIFIED) <= set(known_ids())
+
+
+def test_every_bug_still_fits_the_code_that_it_edits():
+    for mutant in MUTANTS:
+        with planted(mutant):
+            pass
