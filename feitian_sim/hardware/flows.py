@@ -16,6 +16,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable
+from functools import reduce
+from operator import add
 from typing import Any, Protocol, get_args
 
 from feitian_sim.hardware import rates
@@ -299,7 +301,8 @@ class FlowEngine:
 
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
         """The present rates of these flows together, and the present capacity of a link; bytes per second."""
-        return sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
+        # Not sum(): from Python 3.12 on it rounds floats otherwise.
+        return reduce(add, map(self._slots.rates.__getitem__, slots), 0.0), self._links.capacity.item(link)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
         """Let flows stand still for some time; if one of them was due before the next solve, it is solved once more."""
