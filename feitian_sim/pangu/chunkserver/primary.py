@@ -80,7 +80,8 @@ class Primary:
         self._holds_lease = holds_lease
         # Time spent on each write within its session.
         self._request_ns = request_ns
-        self._opened_count = 0
+        # No two incarnations give the same number: a late commit would be taken for another client's write.
+        self._last_number = endpoint.incarnation << 32
         self._sessions: dict[int, WriteSession] = {}  # by chunk
         self._by_number: dict[int, WriteSession] = {}
         self._queues: dict[int, deque[IncomingCall]] = {}
@@ -111,9 +112,9 @@ class Primary:
             call.reply(WriteRefused(str(error), failed=(self._endpoint.address,)))
             self._next(request.chunk)
             return
-        self._opened_count += 1
+        self._last_number += 1
         disks = [disk.name, *[""] * len(request.secondaries)]
-        session = WriteSession(self._opened_count, call, request, offset_bytes, disks)
+        session = WriteSession(self._last_number, call, request, offset_bytes, disks)
         self._sessions[request.chunk] = session
         self._by_number[session.number] = session
         if self._endpoint.sim.facts.wants(TurnGiven):
