@@ -122,7 +122,7 @@ def known_ids(more: Iterable[type[Invariant]] = ()) -> tuple[str, ...]:
 
 
 def known_invariants() -> list[Invariant]:
-    """One of each built-in invariant, those of recovery included."""
+    """The built-in invariants, one of each kind, those of recovery included."""
     whole: dict[str, Any] = {"liveness": {"after": "1s", "core": ["r0/m0"]}}
     return _all(CheckConfig.model_validate(whole))
 

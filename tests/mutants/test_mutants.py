@@ -117,6 +117,11 @@ def test_only_what_there_is_is_justified():
 
 
 def test_every_bug_still_fits_the_code_that_it_edits():
+    misfits = {}
     for mutant in MUTANTS:
-        with planted(mutant):
-            pass
+        try:
+            with planted(mutant):
+                pass
+        except (AssertionError, AttributeError) as error:
+            misfits[mutant.id] = str(error)
+    assert misfits == {}
