@@ -34,6 +34,8 @@ ELECTION = "/shennong.monitor/servers/"
 PATH = "/shennong.monitor/alarms"
 FIRED = "alarm.fired"
 RESOLVED = "alarm.resolved"
+#: A sample that arrived more than so many periods ago says nothing about the present.
+_FRESH_PERIODS = 2
 
 
 def to_bytes(firing: Iterable[Alarm], untold: Iterable[Alarm]) -> bytes:
@@ -185,6 +187,8 @@ class MonitorServer(Subscriber[Watch]):
             return
         self.judge_from_now(watch, table)
         now_ns = self.sim.now
+        # Samples are old when this process was paused, or has waited for the master to keep its subscription.
+        table.forget(before_ns=now_ns - _FRESH_PERIODS * table.subscription.period_ns)
         table.excuse(self.reporting.positions(self._roster.idle(AGENT_ROLE)), now_ns)
         seen = {rule.name: table.seen(wanted_by(rule), now_ns) for rule in watch.rules[table.subscription.name]}
         table.forget()

@@ -85,7 +85,7 @@ class SeriesTable:
     def __init__(self, subscription: Subscription, reporting: Reporting) -> None:
         self.subscription = subscription
         self._columns = {wanted: reporting.column(wanted) for wanted in subscription.wanted}
-        counts = sum(
+        self._counts = counts = sum(
             (column.counts for column in self._columns.values()), np.zeros(len(reporting.machines), dtype=np.int64)
         )
         # The samples of a machine lie beside each other, as in its notes.
@@ -155,6 +155,9 @@ class SeriesTable:
         with_none: Floats = np.append(self._values[self._rows[wanted]], np.nan)
         return with_none[self._pairs[first, wanted]]
 
-    def forget(self) -> None:
-        """The samples so far have been looked at."""
-        self._values.fill(np.nan)
+    def forget(self, before_ns: int | None = None) -> None:
+        """Drop the samples that arrived before a time; by default all."""
+        if before_ns is None:
+            self._values.fill(np.nan)
+        else:
+            self._values[np.repeat(self._heard_ns < before_ns, self._counts)] = np.nan

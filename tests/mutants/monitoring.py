@@ -80,7 +80,7 @@ def _sent_again_and_counted_again(patch: Patch, hit: Hit) -> None:
 
 
 def _old_samples_are_judged(patch: Patch, hit: Hit) -> None:
-    def kept(self: SeriesTable) -> None:
+    def kept(self: SeriesTable, before_ns: int | None = None) -> None:
         hit()
 
     patch.setattr(SeriesTable, "forget", kept)
