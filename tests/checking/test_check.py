@@ -89,6 +89,17 @@ def test_a_trial_is_the_same_from_its_file():
     assert platform.sim.facts.digest() == judge(arena, trial).digest
 
 
+def test_a_trial_that_is_cut_short_is_the_same_from_its_file():
+    """With drawn ties, a stop for a sample changes the order of later events."""
+    from feitian_sim.experiments.check.failure_scenario import scenario_text
+
+    arena = Arena(load(_CHECKS / "monitoring.yaml"))
+    trial = replace(arena.trial(19), after=None, core=(), duration="12000ms", invariants=("SN2",))
+    platform = Platform(load_text(scenario_text(arena.document(trial, "short", "?"))), 0, tables=False)
+    platform.simulate()
+    assert platform.sim.facts.digest() == judge(arena, trial).digest
+
+
 def test_a_trial_finds_its_files_from_another_folder(tmp_path: Path):
     from feitian_sim.experiments.check.failure_scenario import text_in_folder
 

@@ -27,6 +27,7 @@ from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.ports import MASTER_ROLE as FUXI_MASTER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
+from feitian_sim.kernel.units import format_duration
 from feitian_sim.scenario import Loaded, Scenario, load
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, log_sizes, roles
 from feitian_sim.services.ace.ports import CONTROL_ROLE
@@ -217,7 +218,7 @@ class Arena:
             "check": check,
         }
         if trial.duration is not None:
-            update["duration"] = int(trial.duration.removesuffix("ms")) * 1_000_000
+            update["duration"] = _duration_ns(trial.duration)
         return replace(self.loaded, scenario=scenario.model_copy(update=update))
 
     def document(self, trial: Trial, name: str, question: str) -> dict[str, Any]:
@@ -248,8 +249,16 @@ class Arena:
         body["check"] = check
         if trial.duration is not None:
             body["duration"] = trial.duration
+            every_ns = self.loaded.scenario.sample_every
             body.pop("sample_every", None)
+            if trial.ties and every_ns is not None:
+                # Each stop for a sample is an event, and so it changes the drawn order of later events.
+                body["sample_every"] = format_duration(min(every_ns, _duration_ns(trial.duration)))
         return head | body
+
+
+def _duration_ns(duration: str) -> int:
+    return int(duration.removesuffix("ms")) * 1_000_000
 
 
 def _drift_ppm(scenario: Scenario) -> int:
