@@ -23,6 +23,7 @@ from feitian_sim.hardware.facts import RackPowerLost, RackPowerRestored, SwitchL
 from feitian_sim.hardware.flows import Carried
 from feitian_sim.hardware.power_draw import PowerDraw
 from feitian_sim.hardware.time_integral import TimeIntegral
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 if TYPE_CHECKING:
@@ -71,7 +72,7 @@ class EnergyAccount:
     def _measure_switch(self, name: str, links: Sequence[int], watts: tuple[float, ...]) -> None:
         idle, full = watts
         self._draws[name], self._off[name] = PowerDraw(self._switches, watts), 0
-        capacity = sum(self._network.links.nominal_bytes_per_s(link) for link in links)
+        capacity = plain_sum(self._network.links.nominal_bytes_per_s(link) for link in links)
         for link in links:
             self._price(link, full - idle, capacity)
 
@@ -84,7 +85,7 @@ class EnergyAccount:
         there = self._network.links
         rates = [there.nominal_bytes_per_s(link) for link in links]
         prices = [there.byte_femtojoules[link] for link in links]
-        there.byte_femtojoules[bundle] = round(sum(map(mul, prices, rates)) / sum(rates))
+        there.byte_femtojoules[bundle] = round(plain_sum(map(mul, prices, rates)) / plain_sum(rates))
 
     def _turn(self, switch: str, reasons: int) -> None:
         if switch in self._draws:

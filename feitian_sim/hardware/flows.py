@@ -16,8 +16,6 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable
-from functools import reduce
-from operator import add
 from typing import Any, Protocol, get_args
 
 from feitian_sim.hardware import rates
@@ -27,6 +25,7 @@ from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
 from feitian_sim.hardware.sharing import SharedLink, SharingConfig, TrafficClass
 from feitian_sim.kernel import LATE, Owner, Simulation, Timer
+from feitian_sim.kernel.portable_math import plain_sum
 
 #: What bulk transfers have done on links: the bytes carried, and the energy that these took, in femtojoules.
 Carried = tuple[int, int]
@@ -301,8 +300,7 @@ class FlowEngine:
 
     def load_of(self, link: int, slots: Iterable[int]) -> tuple[float, float]:
         """The present rates of these flows together, and the present capacity of a link; bytes per second."""
-        # Not sum(): from Python 3.12 on it rounds floats otherwise.
-        return reduce(add, map(self._slots.rates.__getitem__, slots), 0.0), self._links.capacity.item(link)
+        return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
         """Let flows stand still for some time; if one of them was due before the next solve, it is solved once more."""

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.facts import MachineInstalled, MachineUse
 from feitian_sim.hardware.inventory import matches
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 if TYPE_CHECKING:
@@ -73,8 +74,8 @@ class MachineUseSampling:
                     memory_bytes,
                     gpus / _WHOLE,
                     machine.used_bytes,
-                    sum(rates.get(disk.read_link, 0.0) for disk in machine.disks),
-                    sum(rates.get(disk.write_link, 0.0) for disk in machine.disks),
+                    plain_sum(rates.get(disk.read_link, 0.0) for disk in machine.disks),
+                    plain_sum(rates.get(disk.write_link, 0.0) for disk in machine.disks),
                     sent,
                     received,
                 )

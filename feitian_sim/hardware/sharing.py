@@ -31,6 +31,7 @@ from typing import TYPE_CHECKING, Literal
 from pydantic import Field
 
 from feitian_sim.kernel import SECOND, Size, StrictModel
+from feitian_sim.kernel.portable_math import plain_sum
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.flows import FlowEngine
@@ -195,7 +196,7 @@ class SharedLink:
             if self._only_class is not None:
                 share = engine.weights[self._only_class] / self._online
             else:
-                share = sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
+                share = plain_sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
             self._owed_ratio = share if use >= _FULL else min(share, use / (1.0 - use))
             self._piece_ns = int(self._piece_bytes / capacity * SECOND) or 1
 

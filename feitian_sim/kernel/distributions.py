@@ -18,6 +18,7 @@ from pydantic import BeforeValidator, Discriminator, Field, PlainSerializer, Tag
 
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.kernel.config_types import Duration, Frequency, Size, StrictModel
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.random_streams import Stream
 from feitian_sim.kernel.units import SECOND
 
@@ -211,8 +212,8 @@ class Empirical(Distribution, Generic[Q]):
     def expected(self) -> float:
         """See :meth:`Distribution.expected`."""
         weights = self.weights or (1.0,) * len(self.values)
-        total = sum(float(v) * w for v, w in zip(self.values, weights, strict=True))
-        return total / sum(weights)
+        total = plain_sum(float(v) * w for v, w in zip(self.values, weights, strict=True))
+        return total / plain_sum(weights)
 
 
 class Histogram(Distribution, Generic[Q]):
@@ -241,7 +242,9 @@ class Histogram(Distribution, Generic[Q]):
     def expected(self) -> float:
         """See :meth:`Distribution.expected`."""
         middles = ((float(low) + float(high)) / 2 for low, high in pairwise(self.edges))
-        return sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True)) / sum(self.weights)
+        return plain_sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True)) / plain_sum(
+            self.weights
+        )
 
 
 class Bathtub(Distribution):
@@ -286,7 +289,7 @@ class Bathtub(Distribution):
         """See :meth:`Distribution.expected`."""
         _, rates, hazards = map(np.array, self._periods)
         surviving = np.append(steady.exps(-hazards), 0.0)
-        return float(sum((-np.diff(surviving) / rates).tolist()))
+        return float(plain_sum((-np.diff(surviving) / rates).tolist()))
 
 
 def _as_constant(value: Any) -> Any:

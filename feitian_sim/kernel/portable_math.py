@@ -1,4 +1,4 @@
-"""Portable math: logarithm, exponential, power and normal quantile with the same bits on every machine.
+"""Portable math: sum, logarithm, exponential, power and normal quantile with the same bits on every machine.
 
 ``math`` and numpy call the C library or vector code, whose last bits differ between processors and versions. Here
 everything is argument reduction (``frexp``/``ldexp``, exact) and a fixed series of ``+ - * /``, which IEEE 754 rounds
@@ -12,6 +12,9 @@ Sources: normal quantile, Wichura, Algorithm AS 241 (PPND16), Applied Statistics
 from __future__ import annotations
 
 import math
+from collections.abc import Iterable
+from functools import reduce
+from operator import add
 from typing import TypeVar
 
 import numpy as np
@@ -29,6 +32,11 @@ _SQRT_HALF = 0.7071067811865476
 _LOG_SERIES = tuple(1.0 / (2 * term - 1) for term in range(13, 0, -1))
 #: Divisors of the series of the exponential, the last first.
 _EXP_SERIES = tuple(float(term) for term in range(16, 0, -1))
+
+
+def plain_sum(values: Iterable[float]) -> float:
+    """Sum from left to right. Python's ``sum`` of floats is compensated from version 3.12 on, which gives other bits."""
+    return reduce(add, values, 0.0)
 
 
 def log(value: float) -> float:

@@ -15,6 +15,7 @@ from feitian_sim.fuxi.job.plan import JobPlan, plan_of
 from feitian_sim.fuxi.messages import Status, Submitted
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Simulation, Unfinished
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.custom_jobs import OwnJob
@@ -156,8 +157,10 @@ class FuxiJobs:
         self._dimensions = cell.config.resources.dimensions
         self._choice = context.stream(self.name, "jobs", "choice")
         self._limits = context.stream(self.name, "jobs", "time-limit")
-        total = sum(choice.weight for choice in config.jobs)
-        self._bounds = [sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))]
+        total = plain_sum(choice.weight for choice in config.jobs)
+        self._bounds = [
+            plain_sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
+        ]
         self._number = 0
         # Plan each job once now, so that a job that cannot run here is refused before the simulation starts.
         for maker in self._makers:

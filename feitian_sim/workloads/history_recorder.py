@@ -13,6 +13,7 @@ from typing import Any, NamedTuple, Protocol
 from zlib import crc32
 
 from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
 from feitian_sim.workloads.history_config import HistoryLoad
@@ -52,7 +53,7 @@ class HistoryRecorder:
         self._config = config
         self._doer = doer
         self._weights = [(op, weight) for op, weight in ratios.model_dump(by_alias=True).items() if weight]
-        self._total = sum(weight for _, weight in self._weights)
+        self._total = plain_sum(weight for _, weight in self._weights)
         self._choices = [context.stream(name, f"client-{one}", "choice") for one in range(config.clients)]
         self._pauses = [context.stream(name, f"client-{one}", "think") for one in range(config.clients)]
         self._begun = [0] * config.clients

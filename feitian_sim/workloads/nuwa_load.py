@@ -10,6 +10,7 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel import Simulation
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.facts import Operation
 from feitian_sim.nuwa.results import Answer
@@ -129,7 +130,7 @@ class NuwaClients:
 def _bounds(config: NuwaLoad) -> tuple[tuple[str, ...], tuple[float, ...]]:
     """The operations, and for each the upper bound of the uniform draws that choose it."""
     weights = config.ratios.model_dump()
-    total, sums, running = sum(weights.values()), [], 0.0
+    total, sums, running = plain_sum(weights.values()), [], 0.0
     for weight in weights.values():
         running += weight
         sums.append(running / total)

@@ -11,6 +11,7 @@ from bisect import bisect_right
 from collections.abc import Sequence
 from math import sqrt
 
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.workloads.web_config import CrowdConfig
 
 #: A time and the factor from then on, in order of time.
@@ -52,7 +53,7 @@ class RateCurve:
 
 def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tuple[int, float]]:
     """The points of days of the same shape, with a mean of 1."""
-    scale, step = len(factors) / sum(factors), len(factors)
+    scale, step = len(factors) / plain_sum(factors), len(factors)
     count = until_ns * step // day_ns + 2
     return [(place * day_ns // step, factors[place % step] * scale) for place in range(count)]
 
@@ -66,4 +67,6 @@ def with_crowds(points: Points, crowds: Sequence[CrowdConfig]) -> list[tuple[int
         heights = (0.0, crowd.factor - 1, crowd.factor - 1, 0.0)
         curves.append(RateCurve(tuple(zip((*corners, corners[-1] + crowd.rise), heights, strict=True))))
     times = sorted({*usual._times, *[time_ns for curve in curves for time_ns in curve._times]})
-    return [(time_ns, usual.factor(time_ns) + sum([curve.factor(time_ns) for curve in curves])) for time_ns in times]
+    return [
+        (time_ns, usual.factor(time_ns) + plain_sum([curve.factor(time_ns) for curve in curves])) for time_ns in times
+    ]

@@ -14,6 +14,7 @@ from typing import Any
 
 from feitian_sim.kernel import ScenarioError, Simulation, Stream
 from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TIMEOUT, OtsError
 from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_name
@@ -52,7 +53,7 @@ class YcsbClients:
         self._count = self._next_record = self._records
         self._inserted_early: dict[int, None] = {}
         self._names = RecordNames(self._records)
-        expected = round(of.operationcount * of.insertproportion / sum(of.proportions.values()))
+        expected = round(of.operationcount * of.insertproportion / plain_sum(of.proportions.values()))
         self._chooser = RecordChooser(of.requestdistribution, self._records, expected)
         is_sequential = of.requestdistribution == "sequential"
         self._ranges = Ranges(self._records, self.config.processes) if is_sequential else None

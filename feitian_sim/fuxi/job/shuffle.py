@@ -32,6 +32,7 @@ from feitian_sim.fuxi.job.local_outputs import LocalOutputs
 from feitian_sim.hardware import DataCenter, Machine
 from feitian_sim.hardware.disk import HEAD_LINK, READ_LINK, Disk
 from feitian_sim.kernel import Owner
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 Ints = npt.NDArray[np.int64]
@@ -356,14 +357,14 @@ class Bundles:
         if link is None:
             network, machines = self._datacenter.network, self._datacenter.racks[rack].machines
             disks = [disk for machine in machines for disk in machine.disks]
-            rate = sum(bytes_per_s(machine.config.nic) for machine in machines)
+            rate = plain_sum(bytes_per_s(machine.config.nic) for machine in machines)
             kind, alike = "nic", [network.topology.pairs[f"{machine.name}/nic"][0] for machine in machines]
             if what == "disks":
-                rate = sum(bytes_per_s(disk.config.read_bandwidth) for disk in disks)
+                rate = plain_sum(bytes_per_s(disk.config.read_bandwidth) for disk in disks)
                 kind, alike = READ_LINK, [disk.read_link for disk in disks]
             if what == "heads":
                 # The energy of the bytes is counted at the disks, that of the moves by Disk.add_moves.
-                rate = sum(bytes_per_s(disk.config.head_bandwidth) for disk in disks)
+                rate = plain_sum(bytes_per_s(disk.config.head_bandwidth) for disk in disks)
                 kind, alike = HEAD_LINK, []
             name = f"{self._datacenter.racks[rack].name}/shuffle/{what}"
             link = self._links[rack, what] = network.add_link(name, float(rate), kind)

@@ -12,6 +12,7 @@ from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineCh
 from feitian_sim.fuxi.scheduler.quota import QuotaGroupConfig
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
 from feitian_sim.kernel import Duration, StrictModel, policy_from, written
+from feitian_sim.kernel.portable_math import plain_sum
 
 
 class ScheduleConfig(StrictModel):
@@ -78,7 +79,7 @@ class ScheduleConfig(StrictModel):
         twice = [name for place, name in enumerate(names) if name in names[:place]]
         if twice:
             raise ValueError(f"there are two quota groups {twice[0]!r}")
-        together = sum(group.minimum for group in self.groups)
+        together = plain_sum(group.minimum for group in self.groups)
         if together > 1 + 1e-9:
             raise ValueError(
                 f"the minimums of the quota groups add up to {together:.0%} of the cluster; at most 100% can be kept"

@@ -12,6 +12,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Protocol, runtime_checkable
 
+from feitian_sim.kernel.portable_math import plain_sum
+
 _ANY_SIZE = 1 << 62
 #: Below this share of ``move_above`` a worker is idle, and differences between workers are chance. Source: own
 #: assumption.
@@ -162,7 +164,7 @@ class SplitOrMove:
             return None
         most = max(load, key=lambda number: (load[number], -number))
         least = min(load, key=lambda number: (load[number], counts[number], number))
-        mean = sum(load.values()) / len(load)
+        mean = plain_sum(load.values()) / len(load)
         if load[most] <= limits.move_above and load[most] <= max(limits.imbalance * mean, _IDLE * limits.move_above):
             return None
         for one in movable:

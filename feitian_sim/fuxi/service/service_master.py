@@ -22,6 +22,7 @@ from feitian_sim.fuxi.service.table import NOBODY, Partition, Table
 from feitian_sim.fuxi.service.worker_pool import Effects, HoldOrder, Moved, WasMerged, WasSplit, Worker, WorkerPool
 from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.portable_math import plain_sum
 
 _NEVER = 1 << 62
 #: With a larger table no partition is split: the table is one file of Nuwa (N3: at most 1 MB).
@@ -410,7 +411,7 @@ class ServiceMaster:
 
     def _follow(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
         """Partitions take the place of others: share the rates and sizes out, and leave them alone for a while."""
-        rate = sum([self.rates.pop(parent, 0.0) for parent in parents])
+        rate = plain_sum([self.rates.pop(parent, 0.0) for parent in parents])
         size_bytes = sum([self._sizes.pop(parent, 0) for parent in parents])
         for child in children:
             self.rates[child], self._sizes[child] = rate / len(children), size_bytes // len(children)

@@ -8,6 +8,8 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel.portable_math import plain_sum
+
 Floats = npt.NDArray[np.float64]
 #: Half of a 95 % interval, in standard errors.
 Z = 1.959964
@@ -44,7 +46,7 @@ class Amount:
     def __add__(self, other: Amount) -> Amount:
         """The sum. The ends of the intervals are added, which holds however the errors are correlated."""
         value = self.value + other.value
-        spread = sum((one.value / value) ** 2 / one.effective for one in (self, other) if one.value)
+        spread = plain_sum((one.value / value) ** 2 / one.effective for one in (self, other) if one.value)
         effective = 1 / spread if spread else math.inf if value else min(self.effective, other.effective)
         return Amount(value, self.low + other.low, self.high + other.high, effective)
 

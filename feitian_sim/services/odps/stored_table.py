@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.records import Partition, Table
 from feitian_sim.services.odps.rows import value_width
 from feitian_sim.services.odps.sql.stages import TableInput
@@ -45,4 +46,4 @@ class StoredTable:
         widths = {name: width for name, _, width, *_ in self.table.figures if width is not None}
         sizes = {name: widths.get(name) or value_width(kind) for name, kind in self.table.columns}
         wanted = {name.lower() for name in columns}
-        return sum(size for name, size in sizes.items() if name in wanted) / max(1e-9, sum(sizes.values()))
+        return plain_sum(size for name, size in sizes.items() if name in wanted) / max(1e-9, plain_sum(sizes.values()))

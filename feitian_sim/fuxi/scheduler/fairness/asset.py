@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from feitian_sim.fuxi.scheduler.fairness.policy import FairnessPolicy, Party
+from feitian_sim.kernel.portable_math import plain_sum
 
 
 class AssetFairness(FairnessPolicy):
@@ -22,4 +23,4 @@ class AssetFairness(FairnessPolicy):
 
     def key(self, party: Party) -> float:
         """The sum of the party's shares."""
-        return sum([used / whole for used, whole in zip(party.used, party.totals, strict=True) if whole])
+        return plain_sum([used / whole for used, whole in zip(party.used, party.totals, strict=True) if whole])

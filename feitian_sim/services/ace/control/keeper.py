@@ -12,6 +12,7 @@ from dataclasses import replace
 from functools import partial
 
 from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 from feitian_sim.services.ace import messages as m
@@ -189,8 +190,8 @@ class Keeper:
                 busy[target.address] = max(busy.get(target.address, 0.0), target.busy_ratio)
         load = Load(
             serving=len([one for one in self.record.staying if one.name in self._healthy_ns]),
-            busy=sum(busy.values()),
-            requests_per_s=sum([report.requests_per_s for report in heard.values()]),
+            busy=plain_sum(busy.values()),
+            requests_per_s=plain_sum([report.requests_per_s for report in heard.values()]),
             in_flight=sum([report.in_flight for report in heard.values()]),
         )
         record = self.record

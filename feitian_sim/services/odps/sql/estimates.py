@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 
 if TYPE_CHECKING:
@@ -46,7 +47,7 @@ def width_bytes(kind: str) -> float:
 
 def row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
     """The length of a row with these values; eight bytes for each that is not a column."""
-    return sum(statistics[name].width_bytes or TEXT_BYTES if name in statistics else 8.0 for name in names)
+    return plain_sum(statistics[name].width_bytes or TEXT_BYTES if name in statistics else 8.0 for name in names)
 
 
 def selectivity(condition: Expr, statistics: Statistics) -> float:

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.cut import drafts_of
 from feitian_sim.services.odps.sql.engine import output_columns, run_stage, tables_as_catalogue
 from feitian_sim.services.odps.sql.estimates import width_bytes
@@ -85,7 +86,7 @@ def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Colum
             given[item.name] = read
     sql = draft.query.sql(dialect="duckdb")
     outputs = output_columns(sql, given)
-    row_bytes = sum(draft.widths_bytes.get(c.name, width_bytes(c.type)) for c in outputs)
+    row_bytes = plain_sum(draft.widths_bytes.get(c.name, width_bytes(c.type)) for c in outputs)
     return Stage(
         draft.name, tuple(inputs), sql, outputs, draft.shuffle_by, draft.single, draft.count, draft.count * row_bytes
     )
