@@ -14,7 +14,7 @@ def _machine_of(address: str) -> str:
 
 
 class WorkersRegister(Promises):
-    """RG1: chunk servers, Tubos and agents of Shennong, as they and their leader see it."""
+    """RG1: chunk servers, Tubos, agents of Shennong and hosts of ECS, as they and their leader see it."""
 
     id = "RG1"
     needs = ("pangu", "fuxi", "shennong")

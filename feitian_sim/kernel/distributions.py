@@ -242,9 +242,8 @@ class Histogram(Distribution, Generic[Q]):
     def expected(self) -> float:
         """See :meth:`Distribution.expected`."""
         middles = ((float(low) + float(high)) / 2 for low, high in pairwise(self.edges))
-        return plain_sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True)) / plain_sum(
-            self.weights
-        )
+        total = plain_sum(middle * weight for middle, weight in zip(middles, self.weights, strict=True))
+        return total / plain_sum(self.weights)
 
 
 class Bathtub(Distribution):

@@ -26,6 +26,7 @@ from feitian_sim.pangu.operator import Operator
 from feitian_sim.runtime.leader_election import Candidacy
 from feitian_sim.runtime.named_servers import NamedServers
 from feitian_sim.runtime.registration import WorkerRegistration
+from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.shennong.agent import AgentServer
 from tests.mutants.edits import edit
 from tests.mutants.mutant import Mutant
@@ -98,6 +99,8 @@ MUTANTS = (
        NamedServers._register, "if owner.alive and process in self._sessions", "if False"),
     _m(327, "the agent of a machine opens no second session", "RG3 RG1 SN4 SN5", "monitoring",
        Agent._again, "if owner.alive:", "if False:"),
+    _m(411, "a host does not register again when Fuxi changes its resources", "RG1 EC6 EC7", "instances",
+       EcsHost._register, "self._registration.register()", "pass"),
     _m(328, "a client never reads the partition table again", "FX7r", "services",
        ServiceClient._got, "self._is_reading = False", "pass"),
 )  # fmt: skip

@@ -9,10 +9,13 @@ import numpy as np
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel import Simulation
 from feitian_sim.runtime.active_leader import ActiveLeader
+from feitian_sim.runtime.status_facts import WorkersStatus
+from feitian_sim.services.ecs.config import HostsConfig
 from feitian_sim.services.ecs.facts import HostsSampled, HostTold
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
+from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
 
 class ActiveMaster(ActiveLeader[Term]):
@@ -32,6 +35,20 @@ class ActiveMaster(ActiveLeader[Term]):
         term = self.term
         if term is not None:
             term.controller.roster.heard(server, at_ns)
+
+    def tell_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
+        """Publish for checkers which hosts the master knows: those that run, with the resources that they hold now."""
+        known = self.term.controller.roster.hosts if self.term is not None else {}
+        registered, closed = [], []
+        for host in hosts:
+            name = host.machine.name
+            held = known[name].held if name in known and known[name].is_alive else (0, 0)
+            if held[0] and (held == host.held or not host.daemon.alive):
+                registered.append(name)
+            elif not held[0] and not host.held[0]:
+                closed.append(name)
+        every_ns, timeout_ns = config.heartbeat, config.timeout
+        sim.emit(WorkersStatus(HOST_ROLE, MASTER_ROLE, " ".join(registered), every_ns, timeout_ns, " ".join(closed)))
 
     def tell_places(self, sim: Simulation) -> None:
         """Publish for checkers which places the master has given away."""

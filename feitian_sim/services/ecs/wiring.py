@@ -99,6 +99,7 @@ class EcsCell:
         self._opened: dict[str, EcsHost] = {}
         sim.probes.append(lambda: self.active_master.sample(sim, self._opened.values()))
         sim.final_probes.append(lambda: self.active_master.tell_places(sim))
+        context.at_inspection.append(lambda: self.active_master.tell_hosts(sim, self.hosts.values(), config.hosts))
         #: Called when instances can be made; None when they can.
         self._waiting: list[Callable[[], object]] | None = []
         self._has_images = False

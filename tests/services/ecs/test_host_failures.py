@@ -43,3 +43,12 @@ def test_sessions_of_two_masters_differ(bench: InstanceBench):
     after = {host.session for host in bench.controller.roster.hosts.values()}
     assert after
     assert not before & after
+
+
+def test_the_master_learns_of_resources_that_change_during_a_registration(bench: InstanceBench):
+    name, host = next((name, host) for name, host in bench.cell.hosts.items() if host.held[0])
+    worker = bench.sim.owner("another worker")
+    host.open(worker, 1000, 1 << 30)
+    worker.kill()
+    bench.wait(3)
+    assert bench.controller.roster.hosts[name].held == host.held

@@ -160,11 +160,16 @@ class EcsHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         # What is ordered before the answer comes was ordered without knowing what this message says.
         self._session = 0
+        self._told = self.held
         running = tuple([(one.id, one.boot, one.is_up) for one in self.guests.values()])
-        return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self.held, running)
+        return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self._told, running)
 
     def registered(self, reply: m.Welcome) -> int:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
+        if self._told != self.held:
+            # Fuxi has given or taken resources while the registration was under way.
+            self._register()
+            return 0
         self._session = reply.session
         self._renew(reply.sent_ns)
         return reply.epoch

@@ -38,6 +38,8 @@ class Host:
     name: str
     session: int = 0
     is_alive: bool = False
+    #: Thousandths of cores and bytes of memory that it has registered with.
+    held: tuple[int, int] = (0, 0)
     #: Whether an operator wants it empty.
     is_vacated: bool = False
     #: Ids of the instances that have a place on it.
@@ -77,9 +79,9 @@ class Roster:
         host.session = self._sessions
         host.is_alive = hello.millicores > 0
         self._detector.heard(self._machines[hello.machine], now_ns)
-        capacity = Capacity(hello.millicores, hello.memory_bytes)
+        host.held = hello.millicores, hello.memory_bytes
         if host.is_alive:
-            self._table.resize(self._row(host.name), capacity)
+            self._table.resize(self._row(host.name), Capacity(*host.held))
         self._open(host)
         return host
 
