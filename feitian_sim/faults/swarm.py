@@ -118,7 +118,7 @@ def _jitter(draw: FaultSampler) -> Line:
         "kind": "network-delay",
         **draw.when(2000, 100),
         "delay": "10us",
-        "jitter": most,
+        "delay_jitter": most,
         "target": draw.cards(),
     }
     if draw.chance(0.5):
