@@ -54,6 +54,12 @@ class LivenessConfig(StrictModel):
         description="Whether heartbeats that cannot be missed are elided from then on, although the run has had "
         "faults of single messages; default false.",
     )
+    margin: Duration | None = Field(
+        default=None,
+        gt=0,
+        description="With elide: they are also elided before, except during a fault of messages and for this long before "
+        "and after it; default none. Source: `feitian check` writes three election time-outs.",
+    )
 
 
 class EndEarlyConfig(StrictModel):

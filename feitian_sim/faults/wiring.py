@@ -10,6 +10,7 @@ from feitian_sim.faults.facts import FaultAbsorbed, FaultEnded, FaultStarted, Se
 from feitian_sim.faults.fault import Fault, Target
 from feitian_sim.faults.fault_context import FaultContext, Undo
 from feitian_sim.faults.message_injector import FaultyMessages
+from feitian_sim.faults.messages import MessageFault
 from feitian_sim.faults.targets import candidates
 from feitian_sim.faults.timing import fixed_strike_ns, lasting_ns, time_in_service_ns
 from feitian_sim.faults.traces import TraceStrike, read_trace
@@ -28,18 +29,24 @@ def install(
     duration_ns: int | None = None,
     leaders: Mapping[str, Callable[[], str | None]] | None = None,
     explicit_until_ns: float = math.inf,
+    margin_ns: int | None = None,
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
     ``daemons`` is read again at each strike, so it may grow. ``duration_ns`` is the end of the run: rows of a trace that
     would strike later are counted as dropped. ``leaders`` gives the leader's machine for each role that elects one.
-    ``explicit_until_ns``: faults of single messages prevent elision until this time, if they are all over by then.
+    ``explicit_until_ns``: faults of single messages prevent elision until this time, if they are all over by then. With
+    ``margin_ns`` they prevent it only while they last, and for so long before and after.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
-    if of_messages := [fault for fault in faults if fault.strikes_messages]:
-        context.injector = FaultyMessages(sim)
-        are_over = all(_is_over(fault, explicit_until_ns) for fault in of_messages)
-        datacenter.network.meddle(context.injector, explicit_until_ns if are_over else math.inf)
+    if any(fault.strikes_messages for fault in faults):
+        context.injector = injector = FaultyMessages(sim)
+        datacenter.network.meddle(injector, -1)
+        for from_ns, until_ns in _explicit_spans(faults, explicit_until_ns, margin_ns):
+            if from_ns:
+                sim.call_at(from_ns, _end_elision, datacenter, injector, until_ns)
+            else:
+                datacenter.network.meddle(injector, until_ns)
     installed: list[InstalledFault] = []
     of_kind: dict[str, int] = {}
     for position, fault in enumerate(faults):
@@ -53,17 +60,36 @@ def install(
     return installed
 
 
-def _is_over(fault: Fault, time_ns: float) -> bool:
-    """Whether a fault certainly needs no explicit messages after this time. One that names its message never does."""
+def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
+    """The spans of time in which no message may be elided."""
+    # Where there is an injector, it also carries out the faults that strike all messages of a link.
+    spans = [_span(fault) for fault in faults if fault.strikes_messages or isinstance(fault, MessageFault)]
+    if any(end_ns > until_ns for _, end_ns in spans):
+        return [(0, math.inf)]
+    if margin_ns is None:
+        return [(0, until_ns)]
+    merged: list[tuple[int, float]] = []
+    for begin_ns, end_ns in sorted(spans):
+        from_ns, to_ns = max(0, begin_ns - margin_ns), min(end_ns + margin_ns, until_ns)
+        if merged and from_ns <= merged[-1][1]:
+            from_ns, to_ns = merged[-1][0], max(merged.pop()[1], to_ns)
+        merged.append((from_ns, to_ns))
+    return merged
+
+
+def _span(fault: Fault) -> tuple[int, float]:
+    """The span of time within which a fault needs explicit messages. One that names its message takes any."""
     if fault.trigger == "message":
-        return True
+        return 0, 0
     lasting = fault.lasting
-    return (
-        fault.at is not None
-        and not fault.jitter
-        and isinstance(lasting, Constant)
-        and fault.at + lasting.value <= time_ns
-    )
+    if fault.at is None or fault.jitter or not isinstance(lasting, Constant):
+        return 0, math.inf
+    return fault.at, fault.at + lasting.value
+
+
+def _end_elision(datacenter: DataCenter, injector: FaultyMessages, until_ns: float) -> None:
+    datacenter.network.meddle(injector, until_ns)
+    datacenter.changed()
 
 
 class InstalledFault:

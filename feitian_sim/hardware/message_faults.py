@@ -3,7 +3,7 @@
 A :class:`MessageInjector` is asked about each message, in the order in which they are sent. There is one only in runs
 whose scenario names single messages or faults them at random. Such a run is *explicit*: no message is elided
 (handshakes over healthy paths, heartbeats), so a message's number between two machines is the same whether it is
-faulted at random or by name. A check may end this when its core is healed (``check.liveness.elide``).
+faulted at random or by name. A check may limit this to the times around these faults (``check.liveness``).
 """
 
 from __future__ import annotations

@@ -196,6 +196,7 @@ class Platform:
             duration_ns=scenario.duration,
             leaders=self.context.leaders,
             explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
+            margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
         )
         #: Decides when a checked run may end early; None if it runs to its end.
         self._evidence = evidence(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None

@@ -225,3 +225,29 @@ def test_heartbeats_are_elided_again_once_no_message_can_be_struck(until: str, i
     assert not explicit.failed
     assert not elided.failed
     assert elided.events < 0.6 * explicit.events if is_elided else elided.events == explicit.events
+
+
+def test_heartbeats_are_explicit_only_around_a_fault_of_messages():
+    arena = _arena(whole=1)
+    fault = {"kind": "network-duplicate", "at": "2s", "duration": "300ms", "share": 1, "target": {"machine": "r0/m0"}}
+    trial = replace(arena.trial(0), faults=(fault,), loads=(), after="3000000us", elide=True)
+    struck: dict[int | None, int] = {None: 0, 100 * _MS: 0}
+
+    def count(margin_ns: int | None, sim: Simulation) -> None:
+        sim.facts.subscribe("faults.deviation", lambda *_: struck.update({margin_ns: struck[margin_ns] + 1}))
+
+    always, around = (judge(arena, replace(trial, margin_ns=one), partial(count, one)) for one in struck)
+    assert not always.failed
+    assert not around.failed
+    assert around.events < 0.5 * always.events
+    # Without a load there are only heartbeats to strike.
+    assert struck[100 * _MS] == pytest.approx(struck[None], abs=4)
+    assert struck[None] >= 8
+
+
+def test_drawn_faults_of_messages_are_over_when_the_core_is_healed():
+    arena = Arena(load(_NUWA), "network")
+    faults = [one for seed in range(30) for one in arena.scenario(arena.trial(seed)).scenario.faults]
+    delays = [one for one in faults if one.kind == "network-delay"]
+    assert any(one.delay_jitter for one in delays)
+    assert all(one.at + one.jitter + one.lasting.value <= arena.check.faults_until for one in delays)

@@ -159,6 +159,9 @@ class Shrinker:
         if not rates or rates == self._told_by_rates:
             return
         self._told_by_rates = rates
+        # The number of a message depends on which others are elided, and with a margin that depends on the rates.
+        if self.best.trial.margin_ns is not None and not self._try(replace(self.best.trial, margin_ns=None)):
+            return
         before = self.best
         struck: list[dict[str, Any]] = []
         self._judging(self._arena, before.trial, lambda sim: _record_deviations(sim, struck))

@@ -40,6 +40,9 @@ _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 _STREAM = "check"
 #: Share of the seeds with faults of single messages that send every heartbeat to the end, to find late mistakes in them.
 _EXPLICIT_TO_THE_END = 0.1
+#: Share of them that do so at least in the whole first phase. The others do so only around these faults, within a margin
+#: of so many election time-outs.
+_EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
 
 
 @dataclass(frozen=True, slots=True)
@@ -61,6 +64,8 @@ class Trial:
     ties: bool = False
     #: Whether heartbeats are elided in the second phase, also after faults of single messages.
     elide: bool = False
+    #: They are elided in the first phase too, except within this time of such a fault; None: they are not.
+    margin_ns: int | None = None
     #: How many of the budget's servers lose their disks instead of being down.
     lost_instead: int = 0
 
@@ -180,6 +185,7 @@ class Arena:
                 for name, line in zip(names, self._loads, strict=True)
                 if name not in dice or dice[name].uniform() < self.check.sometimes[name]
             )
+        elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.ground.patience_ms) * 1_000_000
         return Trial(
             seed,
             tuple(faults + outside),
@@ -189,7 +195,8 @@ class Arena:
             core,
             invariants=self._only,
             ties=self.check.ties is not False,
-            elide=stream("elide").uniform() >= _EXPLICIT_TO_THE_END,
+            elide=elision >= _EXPLICIT_TO_THE_END,
+            margin_ns=margin_ns if elision >= _EXPLICIT_IN_TROUBLE and margin_ns < until_ns else None,
             lost_instead=lost_instead,
         )
 
@@ -204,7 +211,9 @@ class Arena:
         check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
-            liveness = LivenessConfig.model_construct(after=after_ns, core=trial.core, elide=trial.elide)
+            liveness = LivenessConfig.model_construct(
+                after=after_ns, core=trial.core, elide=trial.elide, margin=trial.margin_ns
+            )
             check = check.model_copy(update={"liveness": liveness})
         if trial.invariants is not None:
             check = check.model_copy(update={"invariants": trial.invariants})
@@ -240,6 +249,8 @@ class Arena:
             check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"lost_instead"})
         if trial.after is not None:
             check["liveness"] = {"after": trial.after, "core": list(trial.core), "elide": trial.elide}
+            if trial.margin_ns is not None:
+                check["liveness"]["margin"] = format_duration(trial.margin_ns)
         if trial.invariants is not None:
             check["invariants"] = list(trial.invariants)
         head = {"name": name, "question": question, "seed": trial.seed}
