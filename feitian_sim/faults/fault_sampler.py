@@ -35,6 +35,8 @@ class FaultTargets:
     memory_bytes: int = 0
     #: Racks in which the core must keep a server.
     racks_needed: int = 0
+    #: Whether wall clocks must be right again in the end: one that stays wrong refuses renewed capabilities for ever.
+    needs_wall_clocks: bool = False
 
     @property
     def restartable(self) -> tuple[str, ...]:

@@ -177,7 +177,7 @@ def _clock(draw: FaultSampler) -> Line:
         ppm = max(1, int(draw.between(0.05, 1.0) * draw.targets.drift_ppm))
         return {"kind": "clock-drift", **when, "ppm": ppm if draw.chance(0.5) else -ppm, "target": target}
     by, kind = f"{int(draw.between(1, 5000) * 1000)}us", draw.of(("skew", "step", "strobe", "freeze"))
-    if kind == "skew":
+    if kind == "skew" or (kind == "step" and draw.targets.needs_wall_clocks):
         return {"kind": "clock-skew", **when, "offset": by, "direction": draw.of(("ahead", "behind")), "target": target}
     if kind == "step":
         direction = draw.of(("forwards", "backwards"))
@@ -185,7 +185,7 @@ def _clock(draw: FaultSampler) -> Line:
     if kind == "strobe":
         interval = f"{int(draw.between(1, 200) * 1000)}us"
         return {"kind": "clock-strobe", **when, "by": by, "interval": interval, "target": target}
-    then = draw.of(("jumps", "goes-on"))
+    then = "jumps" if draw.targets.needs_wall_clocks else draw.of(("jumps", "goes-on"))
     return {"kind": "clock-freeze", **when, "which": "wall", "then": then, "target": target}
 
 

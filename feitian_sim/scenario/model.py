@@ -174,6 +174,11 @@ class Scenario(StrictModel):
         return tuple(dict.fromkeys(str(getattr(load, "kind", "")) for load in self.load))
 
     @property
+    def has_renewals(self) -> bool:
+        """Whether capabilities are due for renewal within the run."""
+        return self.zhongkui.lifetime - self.zhongkui.renew_before < self.duration
+
+    @property
     def sampling_ns(self) -> int:
         """The interval of sampled tables in effect."""
         return self.sample_every or max(SECOND, self.duration // 600)

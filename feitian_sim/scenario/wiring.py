@@ -276,11 +276,11 @@ class Platform:
         """
         parts = (self.sim.facts, self.kuafu, self.datacenter.network, self.datacenter, self.authorizer, self.identities)
         cells = [cell for cell in self.context.cells.values() if hasattr(cell, "__dict__")]
-        sim = self.sim
+        sim, unfinished = self.sim, self.sim.unfinished
         for part in (*parts, *cells, self.context, sim, self):
             vars(part).clear()
-        # What was under way is closed now, and may trigger events while it ends.
-        vars(sim)["schedule"] = _ignored
+        # What was under way is closed now, and may trigger events and end operations while it ends.
+        vars(sim).update(schedule=_ignored, unfinished=unfinished)
 
     def _simulate(self) -> None:
         scenario, sim = self._loaded.scenario, self.sim
@@ -383,7 +383,7 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
     if scenario.operations:
         parts += ("operations",)
-    if scenario.zhongkui.lifetime - scenario.zhongkui.renew_before < scenario.duration:
+    if scenario.has_renewals:
         parts += ("renewals",)
     return Checker(scenario.check, facts, parts, [invariant for one in there for invariant in one.invariants])
 

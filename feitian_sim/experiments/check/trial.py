@@ -116,6 +116,7 @@ class Arena:
             where.switches,
             max(kind.machine.memory for _, kind in loaded.scenario.cluster.inventory.named()),
             _racks_needed(loaded.scenario),
+            loaded.scenario.has_renewals,
         )
         #: Members that may be down in every replicated log.
         self._down = min(map(check.budget.down_of, log_sizes(loaded.scenario).values()), default=0)
