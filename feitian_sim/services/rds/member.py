@@ -348,6 +348,8 @@ class Member:
     def pause(self, done: Callable[[], object]) -> None:
         """Hand over and stop, until :meth:`resume`. A primary stops too if its term ends before it has handed over."""
         self._on_paused.append(done)
+        # A member that dies has stopped, too.
+        self.instance.owner.on_death(self._died_while_pausing)
         self.run(self._hand_over(self._primary))
 
     def _hand_over(self, primary: Primary | None) -> Steps:
@@ -363,6 +365,10 @@ class Member:
         self._follower = None
         self.lease.resign()
         for done in waiting:
+            done()
+
+    def _died_while_pausing(self) -> None:
+        for done in self._on_paused:
             done()
 
     def resume(self) -> None:
