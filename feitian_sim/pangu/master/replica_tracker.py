@@ -147,9 +147,12 @@ class ReplicaTracker:
 
         One that only a reader reports may be good, and its server at fault. It stays until there are enough others.
         A piece of a stripe then stays for good: readers decode it, and its server finds real damage itself.
+        The same holds for a chunk that has just changed: a clone may have replaced the damaged replica meanwhile.
         """
-        is_certain = message.by == self._context.view.names[message.server]
-        if not is_certain and self._context.state.chunks.is_coded(message.chunk):
+        context, chunks = self._context, np.array([message.chunk], dtype=np.int64)
+        is_quiet = context.locations.untouched_since(chunks, now_ns - context.config.client.call_deadline).all()
+        is_certain = bool(is_quiet) and message.by == context.view.names[message.server]
+        if not is_certain and context.state.chunks.is_coded(message.chunk):
             return [Reply(ticket, Done())]
         effects = self.damaged(message.chunk, message.server, message.by, now_ns, is_certain=is_certain)
         return [*effects, Reply(ticket, Done())]
