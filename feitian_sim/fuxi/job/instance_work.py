@@ -56,8 +56,6 @@ class TaskInput:
     app: str
     instances: int
     shuffles: Shuffles
-    #: The address of the job's present master, as the machine's runtime knows it.
-    master: Callable[[], str]
     #: Timeout of a call to the master.
     call_ns: int
     streams: tuple[StreamInput, ...] = ()
@@ -201,7 +199,7 @@ class _Run:
         _, instance, _ = self._work.piece
         ask = AskOutputs(task.app, self._work.piece[0], instance, task.streams[number].edge, self._have, self._gone)
         self._context.endpoint.call(
-            task.master(),
+            self._context.master,
             ask,
             task.call_ns,
             lambda reply: self._context.owner.run(self._offered, number, reply),

@@ -66,7 +66,6 @@ class JobServer(AppMasterServer):
             self.kill,
             host.config.retry,
         )
-        cell.masters[self._app] = host.endpoint.address
         host.endpoint.serve(Results, self._results, BE_HEARD_BY_APPLICATION)
         host.endpoint.serve(AskOutputs, self._ask_outputs, BE_HEARD_BY_APPLICATION)
 
@@ -111,14 +110,11 @@ class JobServer(AppMasterServer):
         delays = self._host.config.schedule.machine_wait > 0
         core = self.core = JobMaster(self._plan, sizes, self._cell.config, racks, self._attempt, delays)
         self.calls.workers = core.pool.workers
-        master = self._cell.masters
-        address = self._host.endpoint.address
         self._work = WorkBuilder(
             self._app,
             core,
             self._cell.shuffles,
             self._cell.files,
-            lambda: master.get(self._app, address),
             self._host.config.call,
             draws.child("failures"),
         )
@@ -287,7 +283,6 @@ class JobServer(AppMasterServer):
         self._record.ended(ok, why, self._file.writes)
         self._record.decisions(self.calls.scheduled, self.calls.deciding_ns)
         self._cell.outputs.end(self._app)
-        self._cell.masters.pop(self._app, None)
         self.link.end(ok, why)
         self._file.close()
 

@@ -1,5 +1,4 @@
-"""The state that all jobs of a cell share: configuration, outputs on local disks, shuffles, and their masters'
-addresses."""
+"""The state that all jobs of a cell share: configuration, outputs on local disks, and shuffles."""
 
 from __future__ import annotations
 
@@ -17,7 +16,5 @@ class JobCell:
         self.config = config
         self.outputs = LocalOutputs(datacenter)
         self.shuffles = Shuffles(datacenter, self.outputs, config.shuffle)
-        #: The address of each job's present master, which worker runtimes get with every order.
-        self.masters: dict[str, str] = {}
         #: The content of files in Pangu, by path, for jobs that run on data. Only what has read a file may look here.
         self.files: dict[str, Content] = {}

@@ -3,8 +3,6 @@ fail."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
-
 import numpy as np
 
 from feitian_sim.fuxi.job.data_program import Content, DataProgram, DataRead, DataWork
@@ -33,7 +31,6 @@ class WorkBuilder:
         core: JobMaster,
         shuffles: Shuffles,
         contents: dict[str, Content],
-        master: Callable[[], str],
         call_ns: int,
         draws: Stream,
     ) -> None:
@@ -49,7 +46,6 @@ class WorkBuilder:
                 app,
                 task.table.count,
                 shuffles,
-                master,
                 call_ns,
                 self._streams(task.number),
                 task.plan.output_path,

@@ -299,6 +299,11 @@ class RunningWorker:
         return self._worker.app.name
 
     @property
+    def master(self) -> str:
+        """The address of the application's master."""
+        return self._worker.app.address
+
+    @property
     def worker(self) -> int:
         """The worker's number."""
         return self._worker.number

@@ -49,6 +49,11 @@ class WorkContext(Protocol):
         ...
 
     @property
+    def master(self) -> str:
+        """The address of the application's master that has spoken last on this machine."""
+        ...
+
+    @property
     def worker(self) -> int:
         """The worker's number in the application."""
         ...
