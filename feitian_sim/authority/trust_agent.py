@@ -3,12 +3,13 @@
 The authority sends it every change. The agent also asks by itself: when it starts, because the authority does not repeat
 for ever what it sent while the machine was down; and when a server of its machine is shown an unknown key. A machine that
 missed a new key would otherwise refuse the next news, which the authority sends with a capability signed by that key.
+Such a machine also refuses Nuwa's notice of a new authority, so an agent that gets no answer by name asks each server.
 What the agent knew before a restart is on its disk.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.credentials import CredentialIssuer
@@ -16,7 +17,7 @@ from feitian_sim.authority.facts import NewsHeard
 from feitian_sim.authority.messages import NEEDS, AskNews, Done, News
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Simulation
-from feitian_sim.kuafu import IncomingCall, Kuafu, NameResolver, ServiceCaller
+from feitian_sim.kuafu import CallError, IncomingCall, Kuafu, NameResolver, ServiceCaller
 from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
 
@@ -30,7 +31,7 @@ _LOOK_EVERY_NS = SECOND
 
 
 class NewsAgent:
-    """The trust agent of one machine through all its restarts."""
+    """The trust agent of one machine through all its restarts. ``authorities``: addresses of the authority."""
 
     def __init__(
         self,
@@ -40,7 +41,9 @@ class NewsAgent:
         issuing: CredentialIssuer,
         authorizer: Authorizer,
         resolver: Callable[[Machine], NameResolver],
+        authorities: Sequence[str],
     ) -> None:
+        self._authorities = authorities
         self._sim = sim
         self._machine = machine
         self._authorizer = authorizer
@@ -63,7 +66,11 @@ class NewsAgent:
         if self.process.alive and self._sim.now - self._looked_ns >= _LOOK_EVERY_NS:
             self._looked_ns = self._sim.now
             # Later, since that server is just refusing the key. The next unknown key repeats a call that fails.
-            self.process.owner.call_later(0, self._ask, self._heard, lambda _: None)
+            self.process.owner.call_later(0, self._ask, self._heard, self._ask_each)
+
+    def _ask_each(self, _: CallError) -> None:
+        for address in self._authorities:
+            self.process.endpoint.call(address, AskNews(), _DEADLINE_NS, self._heard, lambda _: None)
 
     def _ask(self, on_reply: OnReply, on_error: OnError) -> None:
         if self._caller is None:

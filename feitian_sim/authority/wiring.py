@@ -5,7 +5,7 @@ from __future__ import annotations
 from feitian_sim.authority.authorizer import Authorizer
 from feitian_sim.authority.config import ZhongkuiConfig
 from feitian_sim.authority.credentials import CredentialIssuer
-from feitian_sim.authority.server import AUTHORITY_ROLE, ELECTION, SERVICE, STATE_PATH, AuthorityServer
+from feitian_sim.authority.server import AUTHORITY_PORT, AUTHORITY_ROLE, ELECTION, SERVICE, STATE_PATH, AuthorityServer
 from feitian_sim.authority.state import AuthorityState, to_bytes
 from feitian_sim.authority.trust_agent import NewsAgent
 from feitian_sim.hardware import Machine
@@ -26,8 +26,11 @@ class AuthorityCell:
         election = context.election(SERVICE, ELECTION, config.session)
         self._nuwa.make(STATE_PATH, to_bytes(AuthorityState(issuer.keyring, issuer.revocations)))
         machines = (*datacenter.machines, *datacenter.client_machines)
+        addresses = [f"tcp://{machine.name}:{AUTHORITY_PORT}" for machine in context.machines(AUTHORITY_ROLE)]
         # The agents first: a machine that restarts starts its processes in the order in which they were made.
-        self.agents = [NewsAgent(sim, kuafu, machine, issuer, authorizer, self.resolver) for machine in machines]
+        self.agents = [
+            NewsAgent(sim, kuafu, machine, issuer, authorizer, self.resolver, addresses) for machine in machines
+        ]
         self.servers = context.servers(
             AUTHORITY_ROLE,
             lambda machine, _: AuthorityServer(sim, kuafu, machine, election, issuer, config, machines, authorizer.learn),

@@ -392,6 +392,9 @@ class Endpoint:
     def _deny(self, request: Request, reason: str) -> None:
         if request.number:
             self._respond(request, None, CallError("denied", self.address, reason))
+        else:
+            for callback in self._kuafu.on_loss:
+                callback()
 
     def _admit(self, request: Request) -> None:
         if not request.number:

@@ -91,7 +91,7 @@ class Kuafu:
         self._errors: dict[Release, ReleaseErrors] = {}
         # Owner of messages on the wire: the death of a process does not cancel what it has sent.
         self.wire = sim.owner("kuafu")
-        #: Callbacks for a lost connection: notes on it may be lost without a trace.
+        #: Callbacks for a lost connection and for a note that was denied: notes may be lost without a trace.
         self.on_loss: list[Callable[[], object]] = []
         self.open_connections = OpenConnections(sim, config.idle)
         machines = (*datacenter.machines, *datacenter.client_machines) if config.proxies else ()

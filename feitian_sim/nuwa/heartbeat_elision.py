@@ -90,7 +90,7 @@ class HeartbeatElision:
             self._doubted[session] = None
 
     def resume(self) -> None:
-        """Connections were lost, perhaps with notices. A client detects a missing notice only by the answer to a ping."""
+        """Notices may be lost or denied. A client detects a missing notice only by the answer to a ping."""
         doubted, self._doubted = self._doubted, {}
         for _, client in sorted(self._of_session[session] for session in doubted):
             attached = self._servers[client.server].attached.get(client.session)
