@@ -37,4 +37,5 @@ rds:
 load:
   - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 100, think: 60ms, transfer: 3}
   - {kind: rds-bank, name: before, database: before, clients: 1, operations: 5, think: 50ms, transfer: 0}
+faults: []
 check: {faults_until: 16s, converge: 15s}

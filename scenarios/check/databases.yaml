@@ -25,4 +25,9 @@ load:
   - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, lasts: 1s}
   - {kind: rds-bank, name: after, database: bank, clients: 1, operations: 6, think: 50ms, start: 26s}
 
-check: {faults_until: 16s, converge: 10s}
+# The primary is slow to hear that its log is durable, and dies: its log then has records that the standby never got.
+faults:
+  - {kind: network-delay, at: 4s, duration: 800ms, delay: 60ms, target: {leader: rds.agent}}
+  - {kind: machine-crash, at: 4800ms, duration: 300ms, target: {leader: rds.agent}}
+
+check: {keep_faults: true, faults_until: 16s, converge: 10s}

@@ -6,8 +6,8 @@ description: >-
   For `feitian check`: the authority's key changes several times while its servers die and everybody renews what it holds;
   then somebody on a compromised machine tries what it may not. The first capabilities of all processes expire before the end,
   and so does the first key.
-duration: 4500ms
-sample_every: 4500ms
+duration: 6200ms
+sample_every: 6200ms
 cluster: {machines_per_rack: 3}
 zhongkui: {session: 600ms, lifetime: 3300ms, renew_before: 2300ms, overlap: 3300ms, skew: 50ms}
 load:
@@ -34,4 +34,6 @@ load:
 faults:
   - {kind: clock-skew, at: 100ms, duration: 600ms, offset: 35ms, direction: behind, target: {role: nuwa.server, mode: one}}
   - {kind: clock-skew, at: 800ms, duration: 600ms, offset: 200ms, direction: ahead, target: {role: nuwa.server, mode: one}}
-check: {keep_faults: true, invariants: [ZG1, ZG2, ZG3, ZG4, ZG5, ZG6, ZG7, G4, G6, NW1, NW15], faults_until: 1500ms, converge: 1600ms, budget: {servers_down: 0}}
+  # It misses new keys, and then gets news that are sent under one of them.
+  - {kind: network-partition, at: 250ms, duration: 1200ms, split: one, target: {machine: r2/m0}}
+check: {keep_faults: true, invariants: [ZG1, ZG2, ZG3, ZG4, ZG5, ZG6, ZG7, ZG8, ZG9, G4, G6, NW1, NW15], faults_until: 1500ms, converge: 1600ms, budget: {servers_down: 0}}

@@ -185,7 +185,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("OWN-263", "who returns is restarted beside the batch", "found here, unplanted", ("DY2",), _everybody_has_a_turn, _HERE),
     _m("DY-01", "servers that are down count for the majority", "generic", ("DY2",), _the_dead_count, _HERE),
     _m("OWN-264", "a rollback forgets machines that are away", "generic", ("DY1", "DY3R"),
-       _the_absent_keep_the_bad_version, _HERE),
+       _the_absent_keep_the_bad_version, _HERE, "network"),
     _m("OWN-265", "a rollback takes back first what others need", "generic", ("DY3",),
        _back_in_the_order_of_the_way_there, _HERE),
     _m("OWN-266", "a process is restarted for the version that it runs", "generic", ("DY4",), _done_again, _HERE),

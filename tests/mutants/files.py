@@ -113,6 +113,7 @@ MUTANTS: tuple[Mutant, ...] = (
         ("PG5", "PG7", "PG1", "PG2", "PG21"),
         _older_versions_accepted,
         _CHUNKS,
+        "network",
     ),
     _m(
         "PG-06",

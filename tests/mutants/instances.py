@@ -210,7 +210,7 @@ MUTANTS: tuple[Mutant, ...] = (
     _m("EC-06", "the limits of a group do not count when an instance starts again", "CloudStack #5527, #7202", ("EC3",),
        _groups_do_not_count_again, _HERE),
     _m("EC-07", "a migration that fails keeps its place on the target", "Nova, migration-allocations", ("EC8", "G5"),
-       _place_is_kept, _HERE),
+       _place_is_kept, _HERE, "network"),
     _m("EC-08", "a host that has lost a disk can go on using it", "CloudStack #2722", ("EC2", "EC4", "EC5"),
        any_version, _HERE),
     _m("EC-09", "a disk is free before its host has given it up", "Nova, avoid-parallel-conflicting-api-operations",

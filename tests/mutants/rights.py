@@ -109,7 +109,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "OWN-75",
         "who missed a new key refuses the news of it",
         "found by our own check",
-        ("NW15", "G6"),
+        ("ZG9", "ZG8", "NW15", "G6"),
         _never_asks_for_news,
         _RIGHTS,
     ),

@@ -519,7 +519,7 @@ check:
     disks_lost: 0
     lost_instead: 0.0
     replicas: 3
-  keep_faults: false
+  keep_faults: true
   knobs: {}
   sometimes: {}
 expect: []

@@ -430,7 +430,28 @@ load:
   transfer: 1.0
   read_replica: 0.0
   most: 5
-faults: []
+faults:
+- at: 4s
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: network-delay
+  target:
+    leader: rds.agent
+  delay: 60ms
+  share: 1.0
+  named: false
+  duration: 800ms
+- at: 4800ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  target:
+    leader: rds.agent
+  kind: machine-crash
+  duration: 300ms
 operations: []
 check:
   profile: swarm
@@ -441,7 +462,7 @@ check:
     disks_lost: 0
     lost_instead: 0.0
     replicas: 3
-  keep_faults: false
+  keep_faults: true
   knobs: {}
   sometimes: {}
 expect: []

@@ -5,10 +5,10 @@ description: "For `feitian check`: the authority's key changes several times whi
   all processes expire before the end, and so does the first key."
 seed: 1
 runs: 1
-duration: 4500ms
+duration: 6200ms
 warmup: 0s
 warmup_rule: given
-sample_every: 4500ms
+sample_every: 6200ms
 cluster:
   racks: 3
   machines_per_rack: 3
@@ -110,6 +110,7 @@ nuwa:
     send_cpu: 1us
     accept_cpu: 5us
     replay_cpu: 10us
+  orders: []
 load:
 - name: keys
   start: 300ms
@@ -189,6 +190,7 @@ load:
     stat: 0.5
     watch: 0.5
     ephemeral: 0.5
+    take: 0.0
   opens_late: false
 faults:
 - at: 100ms
@@ -215,6 +217,17 @@ faults:
   offset: 200ms
   direction: ahead
   duration: 600ms
+- at: 250ms
+  together: false
+  age: 0s
+  start: 0s
+  jitter: 0s
+  kind: network-partition
+  split: one
+  direction: both
+  target:
+    machine: r2/m0
+  duration: 1200ms
 operations: []
 check:
   invariants:
@@ -225,6 +238,8 @@ check:
   - ZG5
   - ZG6
   - ZG7
+  - ZG8
+  - ZG9
   - G4
   - G6
   - NW1
