@@ -106,6 +106,8 @@ class ReplicasComeBack(Invariant):
         self._bound_ns = config.converge
         self._core = frozenset(config.liveness.core)
         self._closed_ns: dict[int, int] = {}
+        # The servers on which a chunk was closed without a byte: no disk holds anything of it.
+        self._empty_on: dict[int, list[str]] = {}
         self._damaged: Counter[int] = Counter()
         self._found: dict[int, dict[str, None]] = {}
 
@@ -121,6 +123,7 @@ class ReplicasComeBack(Invariant):
     @on("pangu.chunk_closed")
     def _closed(self, now_ns: int, fact: Any) -> None:
         self._closed_ns[fact.chunk] = now_ns
+        self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
     @on("pangu.chunk_told")
     def _told(self, now_ns: int, fact: Any) -> None:
@@ -128,7 +131,8 @@ class ReplicasComeBack(Invariant):
             return
         self.evaluated += 1
         holders = fact.holders.split()
-        if holders and not fact.promised and self._core.isdisjoint(holders):
+        keepers = holders or self._empty_on.get(fact.chunk)
+        if keepers and not fact.promised and self._core.isdisjoint(keepers):
             # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
             return
         if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
