@@ -148,6 +148,8 @@ class RepairKeepsItsPlace(Invariant):
             self.broken(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.most_into_target}")
         if fact.running > fact.most_running:
             self.broken(now_ns, f"{fact.running} clones run at once, of at most {fact.most_running}")
+        if fact.slots_taken != fact.slots_used:
+            self.broken(now_ns, f"{fact.slots_taken} slots for repairs are taken, and clones use {fact.slots_used}")
         if fact.instead >= 0:
             text = f"chunk {fact.chunk}, with {fact.copies_left} copies left, was repaired"
             self.broken(now_ns, f"{text} before chunk {fact.instead}, which has fewer")

@@ -262,6 +262,9 @@ class CloneOrdered(Fact):
     most_into_target: int
     most_running: int
     instead: int
+    #: Slots of all servers that the master counts as taken, and those that its running clones need.
+    slots_taken: int
+    slots_used: int
 
 
 @fact("pangu.clone_stored", canonical=False, detail=True)

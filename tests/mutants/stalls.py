@@ -21,6 +21,7 @@ from feitian_sim.fuxi.service.worker_pool import WorkerPool
 from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.discovery import Registration
 from feitian_sim.pangu.master.drain import Drains
+from feitian_sim.pangu.master.repair import RepairPlanner
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.operator import Operator
 from feitian_sim.runtime.leader_election import Candidacy
@@ -101,6 +102,8 @@ MUTANTS = (
        Agent._again, "if owner.alive:", "if False:"),
     _m(411, "a host does not register again when Fuxi changes its resources", "RG1 EC6 EC7", "instances",
        EcsHost._register, "self._registration.register()", "pass"),
+    _m(412, "a clone that fails keeps its slot at the target", "PG12", "chunks",
+       RepairPlanner.done, "clones_in[clone.target] -= 1", "clones_in[clone.target] -= not failed"),
     _m(328, "a client never reads the partition table again", "FX7r", "services",
        ServiceClient._got, "self._is_reading = False", "pass"),
 )  # fmt: skip

@@ -127,6 +127,11 @@ class RepairPlanner:
         return len(self._running)
 
     @property
+    def slots_used(self) -> int:
+        """Slots that the running clones need: one at the target, and one at each source."""
+        return sum(1 + len(clone.sources) for clone in self._running.values())
+
+    @property
     def waiting(self) -> Collection[int]:
         """The chunks that wait, in order of arrival."""
         return self._waiting.keys()

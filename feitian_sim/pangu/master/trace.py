@@ -107,6 +107,8 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
         most_into_target=int(most[target]),
         most_running=context.repair.limit_at_last_start,
         instead=instead,
+        slots_taken=int(view.clones_in.sum() + view.clones_out.sum()),
+        slots_used=context.repair.slots_used,
     )
 
 
