@@ -85,7 +85,7 @@ def check_command(
     A folder stands for all scenarios in it. The coverage is that of all of them together. Without a FILE,
     scenarios/check/platform.yaml is checked. `feitian explain ID` explains an invariant.
     """
-    from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt
+    from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt, refuse_idle_invariants
     from feitian_sim.experiments.check.trial import Arena
     from feitian_sim.experiments.signals import interruptible
     from feitian_sim.experiments.store import probe, refusing
@@ -96,12 +96,15 @@ def check_command(
     if not no_shrink:
         with refusing(output):
             probe(output)
+    with interruptible():
+        for arena in arenas:
+            refuse_idle_invariants(arena)
+            fails_by_itself(arena)
     results: list[_Checked] = []
     for arena in arenas:
         if len(arenas) > 1 and not as_json:
             click.echo(f"\n{arena.loaded.path}" if results else arena.loaded.path)
         with interruptible():
-            fails_by_itself(arena)
             with _shown(quiet) as told:
                 try:
                     found = hunt(arena, first, seeds, jobs, told, None if keep_going else _SHRUNK, coverage=coverage)
@@ -208,7 +211,7 @@ def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
 
 def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     from feitian_sim.checking.catalogue import known_invariants
-    from feitian_sim.experiments.check.seed_search import remedies
+    from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     path = arena.loaded.path
@@ -251,6 +254,8 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
         ("checks", f"{sum(found.evaluated.values()):,}", f"by {len(found.evaluated)} invariants"),
         ("events", f"{found.events:,}", f"{found.seeds / max(found.cpu_s, 1e-9):.1f} seeds per CPU second"),
     ]
+    if unjudged := _unjudged(found):
+        rows.append(("never judged", str(len(unjudged)), f"fails a check of {ENOUGH_SEEDS} seeds or more"))
     click.echo("")
     print_table((arena.loaded.scenario.name, "FAILED" if checked.failed else "passed", ""), rows)
 

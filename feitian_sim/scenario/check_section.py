@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 from difflib import get_close_matches
 
-from feitian_sim.checking.catalogue import known_ids
+from feitian_sim.checking.catalogue import known_ids, safety_ids
 from feitian_sim.checking.config import BudgetConfig
+from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import Problem
@@ -40,6 +41,16 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
             f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to judge: "
             f"make duration ({duration_s:g}s) longer than {until_s + converge_s:g}s, or one of them shorter",
         )
+    if check.liveness is not None:
+        machines = places(scenario.cluster, {}).machines
+        for name in check.liveness.core:
+            if name not in machines:
+                yield draft.problem(("check", "liveness", "core"), _unknown("machine", name, tuple(machines)))
+        safety = safety_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+        named = ids if check.invariants is None else check.invariants
+        if check.liveness.after >= scenario.duration and any(one not in safety for one in named):
+            text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"
+            yield draft.problem(("check", "liveness", "after"), text)
     # The smallest group survives least, so what is right for it is right for all.
     for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):
         if text := _no_majority(check.budget, role, members):

@@ -266,3 +266,17 @@ def test_an_invariant_can_be_looked_up(capsys: pytest.CaptureFixture[str]):
     out = capsys.readouterr().out
     assert "zhongkui.renew_before" in out
     assert "PG10" in out
+
+
+def test_an_invariant_that_is_named_and_cannot_be_judged_is_refused(capsys: pytest.CaptureFixture[str]):
+    assert invoke(["check", str(_NUWA), "-q", "--no-shrink", "--set", "check.invariants=[NW1, PG3]"]) == ExitCode.REFUSED
+    assert "PG3 needs pangu" in capsys.readouterr().err
+
+
+@pytest.mark.parametrize(
+    ("liveness", "words"),
+    [("{after: 1s, core: [r9/m0]}", "there is no machine 'r9/m0'"), ("{after: 5m, core: [r0/m0]}", "the run is over")],
+)
+def test_a_second_phase_that_would_judge_nothing_is_refused(liveness: str, words: str):
+    with pytest.raises(ScenarioError, match=words):
+        load(_NUWA, [f"check.liveness={liveness}"])

@@ -15,6 +15,8 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
+from feitian_sim.checking.catalogue import known_invariants
+from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.remedies import remedy
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.run_trial import Finding, judge
@@ -161,11 +163,28 @@ def judge_batch(
 
 def remedies(arena: Arena, unjudged: Collection[str]) -> dict[str, tuple[str, str]]:
     """For each of these invariants of a check: its claim, and what would give it something to judge."""
-    # A single trial may lack some of the loads.
+    faults = "; most also need faults, and the profile none draws none" if arena.profile == "none" else ""
+    return {one.id: (one.claim, remedy(one) + faults) for one in _invariants(arena) if one.id in unjudged}
+
+
+def refuse_idle_invariants(arena: Arena) -> None:
+    """Raises ScenarioError when the check names invariants that do not apply to the scenario."""
+    written = arena.loaded.scenario.check
+    assert written is not None
+    there = [one.id for one in _invariants(arena)]
+    idle = [one for one in known_invariants() if one.id in (written.invariants or ()) and one.id not in there]
+    if idle:
+        needs = "; ".join(f"{one.id} needs {' or '.join(one.needs)}" for one in idle)
+        text = f"check.invariants names some that have nothing to judge here ({needs}): add that, or leave them out"
+        raise ScenarioError(f"{arena.loaded.path}: {text}")
+
+
+def _invariants(arena: Arena) -> list[Invariant]:
+    """The invariants that apply to the scenario with all its loads; a single trial may lack some."""
     whole = arena.scenario(arena.trial(0)).scenario.model_copy(update={"load": arena.loaded.scenario.load})
     checker = checker_of(whole, FactBus(lambda: 0))
     assert checker is not None
-    return {one.id: (one.claim, remedy(one)) for one in checker.invariants if one.id in unjudged}
+    return checker.invariants
 
 
 def fails_by_itself(arena: Arena) -> Finding:

@@ -198,6 +198,9 @@ class Shrinker:
         if trial.duration is not None:
             lasts_ms = int(trial.duration.removesuffix("ms"))
         enough_ms = int(time_ns * slack) // _MS + 1
+        if trial.after is not None and trial.invariants is None:
+            # A scenario that judges recovery must last until its core is healed.
+            enough_ms = max(enough_ms, int(trial.after.removesuffix("us")) // 1000 + 1)
         if time_ns and enough_ms < lasts_ms:
             self._try(replace(trial, duration=f"{enough_ms}ms"))
 
