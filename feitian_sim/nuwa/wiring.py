@@ -90,8 +90,12 @@ class NuwaCell:
     def newcomer(self, machine: Machine) -> Daemon:
         """Put a server on a machine that has none, to replace another; it is to be started before that is ordered.
 
-        Like the first servers, it has the files that were prepared before time 0.
+        Like the first servers, it has the files that were prepared before time 0. A server that was put there and has
+        never started is used again: two with one address would count for each other in a quorum.
         """
+        for daemon in self.daemons:
+            if daemon.machine is machine and not daemon.incarnation:
+                return daemon
         number = len(self.servers)
         server = NuwaServer(
             self._sim,

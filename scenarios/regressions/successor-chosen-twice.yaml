@@ -1,0 +1,134 @@
+name: successor-chosen-twice
+question: Does a machine get one server of Nuwa when two masters of Dayu choose it as the successor?
+seed: 86
+duration: 7981ms
+cluster:
+  racks: 5
+  machines_per_rack: 2
+  machine: {cores: 2, memory: 32GiB, disks: 1, disk: ssd-1tb, nic: 10Gbit/s}
+  network: {kind: tree, stall_timeout: 500ms}
+  clients: {machines: 2}
+kuafu: {keepalive: 500ms, retransmit: 20ms}
+nuwa:
+  servers: 3
+  session: 1200ms
+  request_deadline: 300ms
+  retry: 30ms
+  longest_retry: 200ms
+  log: {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
+zhongkui: {session: 1200ms, lifetime: 24s, renew_before: 19s, overlap: 24s, skew: 1s}
+pangu:
+  masters: 3
+  replicas: 3
+  chunk_size: 1MiB
+  lease: 500ms
+  report_every: 3s
+  scrub: {every: 3s}
+  election: {session: 1200ms, retry: 100ms}
+  heartbeat: {every: 300ms, timeout: 900ms, scan: 100ms}
+  repair: {delay: 0s, retry_after: 200ms, dispatch_cost: 1ms, rate: 20MB/s}
+  drain: {bandwidth: 3MB/s, retry_after: 500ms, linger: 500ms}
+  client: {call_deadline: 300ms, data_deadline: 500ms, operation_deadline: 5s, avoid: 400ms, backoff: 20ms, backoff_max: 200ms}
+  dataset: {bytes: 16MiB, file_size: 2MiB}
+fuxi:
+  masters: 2
+  session: 1200ms
+  rebuild: 1s
+  call: 500ms
+  retry: 200ms
+  drain: 500ms
+  grace: 500ms
+  heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
+  application_master: {cores: 0.5, start: 100ms, attempts: 30}
+  tubo: {process_start: 100ms, patience: 3s, launch_timeout: 500ms}
+  disable: {back_after: 1s}
+  jobs: {attempts: 40, adopt_within: 600ms, batch: 6s}
+  schedule: {adjust_every: 1s}
+  services: {lease: 2s, renew_every: 500ms, session: 1200ms, gather: 1s, look_every: 1s, settle: 1s}
+shennong:
+  session: 1200ms
+  inspect: 2s
+  period: 2s
+  rules:
+  - name: machine-silent
+    kind: absence
+    figure: machine.cpu_busy_ratio
+    above: 5s
+    means: [machine-crash]
+dayu:
+  log: {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
+  patience: 1500ms
+  retry: 200ms
+  releases:
+  - {module: nuwa, version: '1.0', size: 1MiB}
+  - module: shennong
+    version: '1.1'
+    size: 1MiB
+    start: 20ms
+    needs: {nuwa: '1.0'}
+  care: {canary_for: 100ms, soak: 30ms, batch: 40%}
+  orders:
+  - kind: upgrade
+    at: 1s
+    versions: {shennong: '1.1'}
+operations:
+- kind: machine-drain
+  at: 1s
+  target: {machine: r4/m1}
+- kind: machine-drain
+  at: 2s
+  target: {machine: r0/m0}
+- kind: machine-decommission
+  at: 3s
+  target: {machine: r2/m1}
+- kind: machine-add
+  at: 5s
+  target: {machine: r4/m1}
+faults:
+- kind: process-crash-at
+  at: 1786479us
+  duration: 4212737us
+  restart_after: 784us
+  point: before-sync
+  machine: true
+  count: 3
+  target: {leader: dayu.master}
+- kind: network-reorder
+  at: 450568us
+  duration: 25501us
+  share: 0.183
+  gap: 44721us
+  target: {machine: r0/m1}
+- kind: machine-crash
+  at: 800ms
+  duration: 4500ms
+  target: {machine: r3/m0}
+- kind: machine-crash
+  at: 6000000us
+  target: {machine: r1/m1}
+load:
+- kind: fuxi-jobs
+  name: batches
+  clients: 1
+  limit: 1
+  jobs:
+  - job:
+      kind: dag
+      name: many
+      tasks:
+        work:
+          instances: 120
+          time: 400ms
+          resources: {cpu: 0.5, memory: 1GB}
+check:
+  profile: none
+  faults_until: 6s
+  converge: 12s
+  budget: {servers_down: 1}
+  ties: false
+  liveness:
+    after: 6000000us
+    core: [r0/m1, r1/m0, r2/m0, r2/m1, r3/m0, r3/m1, r4/m0, r4/m1, clients/m0, clients/m1]
+    elide: true
+    margin: 750ms
+  invariants: [NW5]
