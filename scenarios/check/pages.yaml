@@ -32,7 +32,7 @@ ace:
         timeout: 600ms
         queue_timeout: 2s
         reload: 300ms  # later than an instance stops, so that some requests come to a closed door
-        retries: 2
+        retries: 4  # as many as may leave at once, so that such a request still gets its page
         health: {every: 300ms, timeout: 200ms, fall: 2}
     - name: broken  # for wrong requests
       flavour: small

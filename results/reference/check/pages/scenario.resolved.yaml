@@ -421,7 +421,7 @@ ace:
       timeout: 600ms
       queue: 1000
       queue_timeout: 2s
-      retries: 2
+      retries: 4
       retry_budget: 0.2
       reload: 300ms
       health:
