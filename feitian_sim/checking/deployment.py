@@ -213,6 +213,8 @@ class GatesAreKept(Invariant):
         super().__init__()
         self._installed = installed
         self._ordered: dict[tuple[int, int], Any] = {}
+        # The machines of each batch that were away when it was ordered: it does not wait for their soak.
+        self._away: dict[tuple[int, int], list[str]] = {}
         # Whether the operator has opened the gate.
         self._is_opened = False
         # Chunk servers that have started, and of which no master has had a report since.
@@ -244,6 +246,7 @@ class GatesAreKept(Invariant):
         if key in self._ordered:
             self.broken(now_ns, f"{text} twice")
         self._ordered[key] = fact
+        self._away[key] = [machine for machine in fact.machines.split() if machine in self._installed.away]
         before = self._ordered.get((fact.rollout, fact.place - 1))
         is_opened, self._is_opened = self._is_opened, False
         if before is None or is_opened or before.is_back != fact.is_back:
@@ -258,7 +261,7 @@ class GatesAreKept(Invariant):
             if runs != before.version:
                 self.broken(now_ns, f"{text}, and {before.role} on {machine} runs {runs}, not {before.version}")
             ran_ns = now_ns - self._installed.since_ns[process]
-            if ran_ns < soak_ns:
+            if ran_ns < soak_ns and machine not in self._away[fact.rollout, fact.place - 1]:
                 self.broken(now_ns, f"{text} when {machine} had run {before.version} for {ran_ns} ns, not {soak_ns}")
 
 
