@@ -76,6 +76,8 @@ class ReplicaTracker:
         certain = quiet & (context.state.chunks.sealed[doubtful] | np.isin(doubtful, stale))
         # A replica whose version is just being agreed on is not counted yet, and is reported again, too.
         opening = np.array([context.is_opening(chunk) for chunk in stale.tolist()], dtype=np.bool_)
+        # So is one that seems too short for a chunk that was just sealed: it may have grown since the report.
+        opening |= self._may_have_grown(report, good, now_ns)[~good]
         changing, read = doubtful[~certain], report.changes if certain.all() and not opening.any() else 0
         stale = stale[~opening & ~np.isin(stale, changing)]
         if report.first:
@@ -112,6 +114,16 @@ class ReplicaTracker:
             context.orphans.add(server, drop[is_cloned].tolist(), now_ns)
             drop = drop[~is_cloned]
         return [*effects, Reply(ticket, HoldingsRead(drop, context.incarnation, read))]
+
+    def _may_have_grown(self, report: Holdings, good: npt.NDArray[np.bool_], now_ns: int) -> npt.NDArray[np.bool_]:
+        """Mask of the reported replicas that are only too short, of chunks that have changed within a call's deadline."""
+        context, found = self._context, np.zeros(len(good), dtype=np.bool_)
+        table, since_ns = context.state.chunks, now_ns - context.config.client.call_deadline
+        places = np.flatnonzero(~good)
+        for place in places[~context.locations.untouched_since(report.chunks[places], since_ns)].tolist():
+            chunk = int(report.chunks[place])
+            found[place] = table.knows(chunk) and table.versions[chunk] <= report.versions[place]
+        return found
 
     def _without_coming(self, report: Holdings) -> Holdings:
         """The report without the copies whose arrival the master still waits for; they are to be reported again.
