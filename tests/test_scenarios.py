@@ -50,7 +50,7 @@ def test_it_lints_clean(scenario: Path, capsys: pytest.CaptureFixture[str]):
 
 @pytest.mark.parametrize("scenario", shipped(), ids=lambda path: str(path.relative_to(SCENARIOS)))
 def test_its_beginning_runs_and_repeats(scenario: Path, tmp_path: Path, request: pytest.FixtureRequest):
-    needs_trace = any(name in scenario.stem for name in ("flow-oracle", "disk-year", "alibaba", "openb"))
+    needs_trace = any(name in scenario.stem for name in ("flow-oracle", "disk-year", "alibaba", "openb", "ecs-arrivals"))
     data = request.getfixturevalue("data_dir") if needs_trace else None
     whole = load(scenario).scenario
     if whole.check:
