@@ -127,10 +127,12 @@ JUSTIFIED: dict[str, str] = {
     "RD5": "RG2 sees a database without a primary (OWN-410) before a client gives up; this one judges what clients get",
     "EC2": "EC1 sees two hosts of an instance (EC-01), and EC4 a stale disk (EC-08), first; no planted bug has reached this one. "
     "It judges the fencing itself, and is played in tests/checking/test_instance_invariants.py",
-    "EC8": "a place that is kept (EC-07) makes the master fail (G5) when it vacates that host; this one judges the books "
-    "also where no host is vacated",
+    "EC8": "it finds EC-07 first from some beginnings; from the others the master fails (G5) when it vacates that host",
     "EC7": "it finds EC-12 first from most beginnings, and EC6 from the others",
     "NW6b": "it finds NW-25 and CL-01 first from most beginnings; from the others their later effects show first",
+    "PG3": "it finds OWN-32 and OWN-33 first from most beginnings, and five more bugs from some",
+    "PG17": "it finds OWN-280 first from most beginnings, and PG18 from the others",
+    "RD4": "it finds RD-04 first from some beginnings, and RD5 from the others",
     "core": "finds nothing by itself: it says which machines are healthy, and what runs on them",
     "recoverable": "finds nothing by itself: it says of what the others find in the second phase whether it could be helped",
 }  # fmt: skip
