@@ -5,8 +5,8 @@ description: >-
   For `feitian check`: two quota groups, each sure of half of eight machines. Jobs of one fill the cell with long instances before
   those of the other come, and the other way round; some are of higher priority than others of their own group.
 seed: 1
-duration: 9500ms
-sample_every: 9500ms
+duration: 11500ms
+sample_every: 11500ms
 
 cluster:
   racks: 4

@@ -5,10 +5,10 @@ description: 'For `feitian check`: two quota groups, each sure of half of eight 
   others of their own group.'
 seed: 1
 runs: 1
-duration: 9500ms
+duration: 11500ms
 warmup: 0s
 warmup_rule: given
-sample_every: 9500ms
+sample_every: 11500ms
 cluster:
   racks: 4
   machines_per_rack: 2
