@@ -41,6 +41,23 @@ class Core(Invariant):
         self.replicas = config.budget.replicas
         self.roles: dict[str, Any] = {}
         self._recoverable = recoverable
+        # Chunks that a fault has damaged, and whether no good copy is within reach.
+        self._is_unreadable: dict[int, bool] = {}
+
+    @on("hardware.disk_damaged")
+    def _damaged(self, now_ns: int, fact: Any) -> None:
+        for word in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
+            self._is_unreadable.setdefault(int(word), False)
+
+    @on("pangu.chunk_unavailable", "pangu.chunk_available")
+    def _reached(self, now_ns: int, fact: Any) -> None:
+        if fact.chunk in self._is_unreadable:
+            self._is_unreadable[fact.chunk] = fact.kind == "pangu.chunk_unavailable"
+
+    @property
+    def lacks_data(self) -> bool:
+        """Whether damage, which is beyond the budget, has left a chunk without a good copy within reach."""
+        return any(self._is_unreadable.values())
 
     @on("runtime.role_status")
     def _role(self, now_ns: int, fact: Any) -> None:

@@ -16,7 +16,7 @@ from feitian_sim.checking.resources import Name, name_of
 def _can_recover(core: Core) -> bool:
     """Whether the core has what a service needs: the masters, and racks for the replicas of new files."""
     has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
-    return core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
+    return not core.lacks_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
 
 
 class PartitionsAreServed(Promises):
@@ -32,18 +32,6 @@ class PartitionsAreServed(Promises):
         self._bounds: dict[str, dict[str, None]] = {}
         self._loaded: dict[str, dict[tuple[int, int], Any]] = {}
         self._until_ns: dict[tuple[str, int], int] = {}
-        # Chunks that a fault has damaged, and whether no good copy is within reach. No worker can load such data.
-        self._is_unreadable: dict[int, bool] = {}
-
-    @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: Any) -> None:
-        for word in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
-            self._is_unreadable.setdefault(int(word), False)
-
-    @on("pangu.chunk_unavailable", "pangu.chunk_available")
-    def _reach(self, now_ns: int, fact: Any) -> None:
-        if fact.chunk in self._is_unreadable:
-            self._is_unreadable[fact.chunk] = fact.kind == "pangu.chunk_unavailable"
 
     @on("fuxi.service_wanted")
     def _wanted(self, now_ns: int, fact: Any) -> None:
@@ -69,8 +57,6 @@ class PartitionsAreServed(Promises):
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """The keys that nobody serves."""
-        if any(self._is_unreadable.values()):
-            return
         for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
             loaded = self._loaded.get(app, {}).values()
             served = [one for one in loaded if self._until_ns.get((app, one.worker), 0) > now_ns]
