@@ -10,7 +10,8 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.dayu.node import NodeDaemon
-from feitian_sim.fuxi.job.job_master import INPUT_LOST, JobMaster
+from feitian_sim.fuxi.job.job_master import JobMaster
+from feitian_sim.fuxi.job.job_server import JobServer
 from feitian_sim.fuxi.master.machines import Machines
 from feitian_sim.fuxi.tubo.exit_notifier import ExitNotifier
 from feitian_sim.hardware.daemon import Daemon
@@ -95,15 +96,14 @@ def _preemption_is_a_failure(patch: Patch, hit: Hit) -> None:
 
 
 def _fetch_failure_is_ignored(patch: Patch, hit: Hit) -> None:
-    ended = JobMaster._ended_badly
+    answer = JobServer._ask_outputs
 
-    def ignored(self: JobMaster, task: Any, machine: int, result: Any, worker: Any, now_ns: int) -> None:
+    def ignored(self: JobServer, call: Any) -> None:
         with Patch.context() as meanwhile:
-            if result.why.startswith(INPUT_LOST):
-                meanwhile.setattr(JobMaster, "output_lost", lambda *_: hit())
-            ended(self, task, machine, result, worker, now_ns)
+            meanwhile.setattr(JobMaster, "output_lost", lambda *_: hit())
+            answer(self, call)
 
-    patch.setattr(JobMaster, "_ended_badly", ignored)
+    patch.setattr(JobServer, "_ask_outputs", ignored)
 
 
 def _end_is_reported_once(patch: Patch, hit: Hit) -> None:

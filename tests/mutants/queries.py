@@ -45,16 +45,14 @@ def _dealt_by_place(patch: Patch, hit: Hit) -> None:
 def _looked_for_when_all_is_read(patch: Patch, hit: Hit) -> None:
     """What has been read of a machine is gone if the machine goes down before the last output has arrived."""
 
-    def pull_content(self: _Run, number: int, offer: Any, read: Any) -> None:
+    def pull_content(self: _Run, offer: Any, read: Any, done: Any) -> None:
         def pulled(lost: tuple[int, ...]) -> None:
-            if lost:
-                self._lost(offer, lost)
-                return
-            parts = self._parts(offer, read)
-            if None in parts:
+            parts = dict(zip(offer.instances.tolist(), self._parts(offer, read), strict=True))
+            if not lost and None in parts.values():
                 hit()
-            self._taken[read.task, read.pattern] = [part for part in parts if part is not None]
-            self._pull(number + 1)
+            taken = self._taken.setdefault((read.task, read.pattern), {})
+            taken.update({producer: part for producer, part in parts.items() if part is not None})
+            done(lost)
 
         self._pull_offer(offer, pulled)
 

@@ -6,11 +6,15 @@ into a file of Pangu named after instance and attempt, so that two attempts neve
 which file counts. An instance that sorts (:mod:`.external_sort`) merges what it has read before it computes; that counts
 as reading. The phases do not overlap. An instance of a program that runs on data (:mod:`.data_program`) takes the content
 of what it has read, and the program says how long it computes and what it writes.
+
+A consumer that cannot fetch an output reports it, keeps what it has read, and fetches the output once it has been
+recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). Behind a barrier it releases its worker instead if
+the producers cannot get one.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Generator
 from typing import Any
 
 import numpy as np
@@ -22,12 +26,11 @@ from feitian_sim.fuxi.job.external_sort import ExternalSort
 from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.job_messages import AskOutputs, OutputsAre
 from feitian_sim.fuxi.job.run_merge import RunMerge
-from feitian_sim.fuxi.job.shuffle import Offer, Parts, Shuffles
+from feitian_sim.fuxi.job.shuffle import Ints, Offer, Parts, Shuffles
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.fuxi.worker.work import Done, WorkContext
 from feitian_sim.hardware.disk import Disk
 from feitian_sim.kernel import SimulatedError, record
-from feitian_sim.kuafu import CallError
 
 
 @record
@@ -41,15 +44,6 @@ class InstanceOutput:
 
 
 @record
-class StreamInput:
-    """A streaming edge: the task reads the output of a producer that still runs."""
-
-    edge: int
-    #: Position of the producer task.
-    source: int
-
-
-@record
 class TaskInput:
     """The input and output that all instances of a task share; made once by the JobMaster."""
 
@@ -58,7 +52,8 @@ class TaskInput:
     shuffles: Shuffles
     #: Timeout of a call to the master.
     call_ns: int
-    streams: tuple[StreamInput, ...] = ()
+    #: Positions of the edges whose outputs lie on machines: first those behind a barrier, then the streams.
+    edges: tuple[int, ...] = ()
     #: Output directory in Pangu; empty: a disk of the machine.
     output_path: str = ""
     #: None: instances do not sort what they read.
@@ -74,6 +69,7 @@ class InstanceWork:
     compute_ns: int
     output_bytes: int
     splits: tuple[Split, ...] = ()
+    #: The outputs behind each barrier, in the order of ``task.edges``.
     offers: tuple[Offer, ...] = ()
     #: How it will fail after computing; empty if it succeeds.
     failure: str = ""
@@ -84,7 +80,7 @@ class InstanceWork:
 
     def start(self, context: WorkContext, done: Done) -> None:
         """Run on a worker."""
-        if self.splits or self.offers or self.task.streams or self.output_bytes:
+        if self.splits or self.task.edges or self.output_bytes:
             _Run(self, context, done).start()
         # Most instances of traces read and write nothing, so there is no state to keep.
         elif self.failure:
@@ -107,13 +103,13 @@ class _Run:
         self._done = done
         self._began_ns = context.sim.now
         self._read_ns = self._computed_ns = 0
-        # One bit for each producer of the present stream: whether its output has been read.
+        # One bit for each producer of the present edge: whether its output has been read.
         self._have = 0
         # Machines that did not have the output that they should have; reported with the next question.
         self._gone: tuple[int, ...] = ()
         self._output_bytes = work.output_bytes
-        # Of a program that runs on data: what it has read of earlier tasks, and what it writes.
-        self._taken: dict[tuple[str, Pattern], list[Content]] = {}
+        # Of a program that runs on data: what it has read of earlier tasks, by producer, and what it writes.
+        self._taken: dict[tuple[str, Pattern], dict[int, Content]] = {}
         self._content: Content | None = None
         self._files: tuple[tuple[str, Content], ...] = ()
 
@@ -137,43 +133,71 @@ class _Run:
         self._pull(0)
 
     def _pull(self, number: int) -> None:
-        """Pull the offered outputs one after the other, then read along the streams."""
+        """Read the outputs along one of the task's edges, then along the next."""
         work = self._work
-        if number == len(work.offers):
-            self._follow(0)
-            return
-        offer = work.offers[number]
-        if work.data is not None:
-            self._pull_content(number, offer, work.data.reads[number])
-            return
+        self._have = 0
+        if number == len(work.task.edges):
+            self._sort()
+        elif number < len(work.offers):
+            self._offered(number, OutputsAre(work.offers[number], True))
+        else:
+            self._request_outputs(number)
+
+    def _request_outputs(self, number: int) -> None:
+        """Ask the master for the outputs that this instance does not have yet."""
+        task, (task_number, instance, _) = self._work.task, self._work.piece
+        self._context.endpoint.call(
+            self._context.master,
+            AskOutputs(task.app, task_number, instance, task.edges[number], self._have, self._gone),
+            task.call_ns,
+            lambda reply: self._context.owner.run(self._offered, number, reply),
+            # Workers keep running while there is no master.
+            lambda _: self._context.owner.run(self._request_later, number),
+        )
+
+    def _request_later(self, number: int) -> None:
+        self._context.owner.call_later(self._work.task.shuffles.config.retry, self._request_outputs, number)
+
+    def _offered(self, number: int, reply: OutputsAre) -> None:
+        self._gone = ()
+        work, offer = self._work, reply.offer
 
         def pulled(lost: tuple[int, ...]) -> None:
-            if lost:
-                self._lost(offer, lost)
-            else:
+            if reply.is_all and not lost:
                 self._pull(number + 1)
+                return
+            self._gone = lost
+            self._have |= _bit_mask(offer.instances[~np.isin(offer.machines, lost)])
+            if lost:
+                self._request_outputs(number)
+            else:
+                self._request_later(number)
 
-        self._pull_offer(offer, pulled)
+        if reply.must_release:
+            self._done(False, INPUT_LOST, None)
+        elif not len(offer.instances):
+            pulled(())
+        elif work.data is not None and number < len(work.offers):
+            self._pull_content(offer, work.data.reads[number], pulled)
+        else:
+            self._pull_offer(offer, pulled)
 
-    def _lost(self, offer: Offer, machines: Iterable[int]) -> None:
-        self._done(False, INPUT_LOST, tuple((offer.task, machine) for machine in machines))
-
-    def _pull_content(self, number: int, offer: Offer, read: DataRead) -> None:
+    def _pull_content(self, offer: Offer, read: DataRead, done: Callable[[tuple[int, ...]], object]) -> None:
         """Pull outputs with their content; each has the size that it really has for this instance."""
         before = self._parts(offer, read)
         sizes = [1 if part is None else max(1, part.size_bytes) for part in before]
         real = Offer(offer.app, offer.task, offer.instances, offer.machines, np.array(sizes, dtype=np.int64))
 
         def pulled(lost: tuple[int, ...]) -> None:
-            # What had arrived before its machine went down is here. What was made anew meanwhile is there now.
-            now = zip(before, self._parts(offer, read), offer.machines.tolist(), strict=True)
-            found = [(part if part is not None else later, machine) for part, later, machine in now]
-            missing = dict.fromkeys((*lost, *(machine for part, machine in found if part is None)))
-            if missing:
-                self._lost(offer, missing)
-                return
-            self._taken[read.task, read.pattern] = [part for part, _ in found if part is not None]
-            self._pull(number + 1)
+            # A part that arrived before its machine went down is kept. One that was recomputed meanwhile counts, too.
+            now = zip(before, self._parts(offer, read), strict=True)
+            parts = [part if part is not None else later for part, later in now]
+            missing = [machine for part, machine in zip(parts, offer.machines.tolist(), strict=True) if part is None]
+            taken = self._taken.setdefault((read.task, read.pattern), {})
+            for instance, part in zip(offer.instances.tolist(), parts, strict=True):
+                if part is not None:
+                    taken[instance] = part
+            done(tuple(dict.fromkeys((*lost, *missing))))
 
         self._pull_offer(real, pulled)
 
@@ -189,46 +213,6 @@ class _Run:
         task = self._work.task
         parts = None if task.sort is None else Parts(self._work.piece[1], task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(self._context.machine, self._context.owner, offer, task.instances, pulled, parts)
-
-    def _follow(self, number: int) -> None:
-        """Read along a stream, in rounds."""
-        task = self._work.task
-        if number == len(task.streams):
-            self._sort()
-            return
-        _, instance, _ = self._work.piece
-        ask = AskOutputs(task.app, self._work.piece[0], instance, task.streams[number].edge, self._have, self._gone)
-        self._context.endpoint.call(
-            self._context.master,
-            ask,
-            task.call_ns,
-            lambda reply: self._context.owner.run(self._offered, number, reply),
-            lambda error: self._context.owner.run(self._not_offered, number, error),
-        )
-
-    def _not_offered(self, number: int, _: CallError) -> None:
-        """There is no master at present. Workers run on, and ask again."""
-        self._context.owner.call_later(self._work.task.shuffles.config.retry, self._follow, number)
-
-    def _offered(self, number: int, reply: OutputsAre) -> None:
-        self._gone = ()
-        offer = reply.offer
-
-        def pulled(lost: tuple[int, ...]) -> None:
-            self._gone = lost
-            for machine, instance in zip(offer.machines.tolist(), offer.instances.tolist(), strict=True):
-                if machine not in lost:
-                    self._have |= 1 << instance
-            if reply.is_all and not lost:
-                self._have = 0
-                self._follow(number + 1)
-            else:
-                self._context.owner.call_later(self._work.task.shuffles.config.retry, self._follow, number)
-
-        if len(offer.instances):
-            self._pull_offer(offer, pulled)
-        else:
-            pulled(())
 
     def _sort(self) -> None:
         """Sort what was read; what the memory does not hold goes to the disks and back."""
@@ -252,7 +236,8 @@ class _Run:
         data = self._work.data
         if data is not None:
             try:
-                output = data.program.run(data.sight, data.files(), self._taken)
+                taken = {edge: [parts[producer] for producer in sorted(parts)] for edge, parts in self._taken.items()}
+                output = data.program.run(data.sight, data.files(), taken)
             except SimulatedError as error:
                 self._done(False, str(error), None)
                 return
@@ -316,6 +301,12 @@ class _Run:
         read_ns, computed_ns = self._read_ns - self._began_ns, self._computed_ns - self._read_ns
         written_ns = self._context.sim.now - self._computed_ns
         self._done(True, "", InstanceOutput(self._output_bytes, read_ns, computed_ns, written_ns))
+
+
+def _bit_mask(positions: Ints) -> int:
+    """The number in which exactly these bits are set."""
+    bits = np.bincount(positions).astype(np.bool_)
+    return int.from_bytes(np.packbits(bits, bitorder="little").tobytes(), "little")
 
 
 def output_file(path: str, piece: Piece) -> str:

@@ -335,10 +335,7 @@ class JobMaster:
             return
         instance = worker.instance
         task.leave(worker)
-        if result.why.startswith(INPUT_LOST):
-            for source, where in result.output or ():
-                self.output_lost(source, where, now_ns)
-        else:
+        if result.why != INPUT_LOST:
             self._instance_failed(task, instance, machine, result.why)
 
     # Failures (F9). An instance that failed runs again on another machine, until it has failed often enough to fail its

@@ -11,7 +11,7 @@ from feitian_sim.fuxi.messages import per_item
 
 @dataclass(frozen=True, slots=True)
 class AskOutputs:
-    """Instance to JobMaster: which outputs of a streaming edge are new?
+    """Instance to JobMaster: which outputs of an edge are new?
 
     ``have``: one bit for each producer whose output it has. ``gone``: machines that did not have the output that they
     should have.
@@ -32,10 +32,14 @@ class AskOutputs:
 
 @dataclass(frozen=True, slots=True)
 class OutputsAre:
-    """JobMaster to instance: these outputs are new; ``is_all``: with them the instance has everything."""
+    """JobMaster to instance: these outputs are new; ``is_all``: with them the instance has everything.
+
+    ``must_release``: the producers of the missing outputs wait for workers, so the instance must end and free its own.
+    """
 
     offer: Offer
     is_all: bool
+    must_release: bool = False
 
     @property
     def wire_bytes(self) -> int:

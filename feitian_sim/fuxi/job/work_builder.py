@@ -9,7 +9,7 @@ from feitian_sim.fuxi.job.data_program import Content, DataProgram, DataRead, Da
 from feitian_sim.fuxi.job.effects import Order
 from feitian_sim.fuxi.job.instance_sizes import sources_of
 from feitian_sim.fuxi.job.instance_table import COMMITTED
-from feitian_sim.fuxi.job.instance_work import InstanceWork, StreamInput, TaskInput, output_file
+from feitian_sim.fuxi.job.instance_work import InstanceWork, TaskInput, output_file
 from feitian_sim.fuxi.job.job_master import JobMaster
 from feitian_sim.fuxi.job.job_messages import AskOutputs, OutputsAre
 from feitian_sim.fuxi.job.plan import EdgePlan
@@ -47,7 +47,7 @@ class WorkBuilder:
                 task.table.count,
                 shuffles,
                 call_ns,
-                self._streams(task.number),
+                self._local_edges(task.number),
                 task.plan.output_path,
                 task.plan.sort,
             )
@@ -58,11 +58,12 @@ class WorkBuilder:
         self._on_data = {number: program for number, program in programs if isinstance(program, DataProgram)}
         self._may_fail = {number: program for number, program in programs if isinstance(program, MayFail)}
 
-    def _streams(self, number: int) -> tuple[StreamInput, ...]:
-        edges = self._core.tasks[number].plan.edges
-        return tuple(
-            StreamInput(place, edge.source) for place, edge in enumerate(edges) if edge.stream and edge.pattern != "none"
-        )
+    def _local_edges(self, number: int) -> tuple[int, ...]:
+        """Positions of a task's edges whose outputs lie on machines: first those behind a barrier, then the streams."""
+        tasks = self._core.tasks
+        edges = [(place, edge) for place, edge in enumerate(tasks[number].plan.edges) if edge.pattern != "none"]
+        barriers = [place for place, edge in edges if not edge.stream and tasks[edge.source].leaves_local]
+        return (*barriers, *(place for place, edge in edges if edge.stream))
 
     def work(self, order: Order) -> InstanceWork:
         """The work of an attempt of an instance."""
@@ -147,7 +148,7 @@ class WorkBuilder:
     # Streams
 
     def answer(self, ask: AskOutputs) -> OutputsAre:
-        """The new outputs for an instance that reads along a stream."""
+        """The new outputs for an instance that reads along a stream, or that waits for lost outputs."""
         task = self._core.tasks[ask.task]
         edge = task.plan.edges[ask.edge]
         source = self._core.tasks[edge.source]
@@ -157,8 +158,10 @@ class WorkBuilder:
         is_all = has + len(offer.instances) == last - first
         if not is_all and len(offer.instances) * _ROUND < last - first:
             none: Ints = np.zeros(0, dtype=np.int64)
-            return OutputsAre(Offer(self._app, edge.source, none, none, none), False)
-        return OutputsAre(offer, is_all)
+            offer = Offer(self._app, edge.source, none, none, none)
+        # Losses reported just now have had no time to get workers. Streams have their own rule (:mod:`.pipelined_edges`).
+        is_blocked = not is_all and not ask.gone and (source.asked > 0 or not source.ready)
+        return OutputsAre(offer, is_all, must_release=is_blocked and not edge.stream)
 
     def _offer(self, number: int, place: int, instance: int, have: int) -> Offer:
         """The committed outputs along an edge that a consumer does not have."""

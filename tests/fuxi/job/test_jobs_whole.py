@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import gc
+from collections import Counter
 from typing import Any
 from weakref import ref
 
@@ -10,6 +11,7 @@ import pytest
 from job_bench import JobBench
 
 from feitian_sim.fuxi.job.job_file import job_of
+from feitian_sim.fuxi.job.job_master import INPUT_LOST
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.job.program import InstanceSight
 from feitian_sim.fuxi.job.worker_calls import Report, WorkerCalls
@@ -403,3 +405,33 @@ def test_f9_a_machine_with_output_that_dies_costs_its_instances_and_no_more() ->
     bench.run("job")
     assert bench.ends["job"].state == "finished"
     assert _job(bench)["attempts"] > 120  # type: ignore[operator]
+
+
+def _lose_outputs_at_the_barrier(bench: JobBench, plan: JobPlan) -> int:
+    """Run a job in which a machine with outputs dies as the last map ends; returns the number of outputs lost."""
+    bench.submit(plan)
+    bench.run_until(lambda: bench.core("job") is not None and bench.core("job").tasks[0].is_done, step_ns=MILLISECOND)
+    outputs = Counter(row["machine"] for row in bench.table("fuxi.instance_ended"))
+    busy = {row["machine"] for row in (*bench.table("fuxi.master_ready"), *bench.table("fuxi.app_started"))}
+    # Not a machine of Nuwa, which has the first of each rack, nor the client's, which is the last.
+    victim = min(name for name in outputs if name not in busy and not name.endswith("/m0"))
+    bench.datacenter.machine(victim).crash("test")
+    bench.run("job")
+    assert _job(bench)["ok"]
+    return outputs[victim]
+
+
+def test_consumers_keep_their_input_while_lost_outputs_are_recomputed() -> None:
+    """Only the maps whose output was lost run again, and every part crosses the network once."""
+    bench = JobBench()
+    lost = _lose_outputs_at_the_barrier(bench, _plan())
+    attempts = bench.table("fuxi.instance_ended")
+    assert sum(row["task"] == "map" and row["ok"] for row in attempts) == 40 + lost
+    assert not [row for row in attempts if row["why"] == INPUT_LOST]
+    assert bench.datacenter.network.traffic()["disk-read"] == pytest.approx(40 * 20 * MIB, rel=0.01)
+
+
+def test_consumers_that_hold_every_worker_release_some_for_the_producers() -> None:
+    bench = JobBench(machine={"cores": 3}, per_rack=2)
+    _lose_outputs_at_the_barrier(bench, _plan(reduces=40))
+    assert [row for row in bench.table("fuxi.instance_ended") if row["why"] == INPUT_LOST]
