@@ -4,12 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from contextlib import suppress
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 from cell_bench import MIB, CellBench
 
-from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kuafu import CallError
+from feitian_sim.pangu.client.master_calls import MasterCalls
+from feitian_sim.pangu.client.retry import PanguError, RetryPolicy
+from feitian_sim.pangu.messages import Failed
 
 BLOCK = 4096
 BEGIN_S = 30
@@ -107,3 +112,22 @@ def test_blocks_that_a_silent_server_does_not_take_interrupt_a_write_from_the_be
     bench.do(file.write(0, BLOCK))
     (write,) = [row for row in bench.table("pangu.operation") if row["op"] == "block-write"]
     assert pauses(bench) == [pytest.approx(write["time_s"] - write["start_s"])]
+
+
+def test_the_backoff_starts_over_when_a_new_master_is_reported(sim: Simulation):
+    """After 30 s without a master the backoff is 5 s or more; one refusal by the new master costs 0.15 s at most."""
+    moves: list[Callable[[], object]] = []
+    replies = [Failed("not ready", final=False), "done"]
+
+    def call(message: object, deadline_ns: int, on_reply: Any, on_error: Any) -> None:
+        if sim.now < 30 * SECOND:
+            on_error(CallError("refused", "", "no master is known"))
+        else:
+            on_reply(replies.pop(0))
+
+    calls = MasterCalls(sim, SimpleNamespace(call=call, at_next_move=moves.append), SECOND)
+    limits = {"deadline_ns": 600 * SECOND, "backoff_ns": SECOND // 10, "backoff_max_ns": 10 * SECOND}
+    retry = RetryPolicy(sim, sim.stream("retry"), on_pause=lambda _: None, **limits)
+    sim.call_at(30 * SECOND, lambda: [report() for report in moves])
+    assert sim.run(until=sim.process(calls.ask("request", retry))) == "done"
+    assert 30.05 <= sim.now / SECOND <= 30.15

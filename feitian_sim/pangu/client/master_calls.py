@@ -37,6 +37,9 @@ class MasterCalls:
                 news = CallEvent(self._sim)
                 self._finder.at_next_move(partial(news.arrived, None))
                 yield from retry.wait(since_ns, f"the master does not answer: {error}", sooner=news)
+                if news.triggered:
+                    # The backoff has grown against the previous master; the new one may need only a moment to get ready.
+                    retry.reset_backoff()
             else:
                 if not isinstance(reply, Failed):
                     return reply
