@@ -33,5 +33,5 @@ load:
   - {kind: read, name: users, read_size: 1MiB, arrival: {kind: poisson, rate: 10/s}}
 
 expect:
-  - dayu.machines_hit_count <= 3      # those of the masters, and one chunk server
+  - dayu.machines_hit_count <= 4      # the three masters, which go first, and one chunk server
   - pangu.operations_failed_count == 0
