@@ -5,12 +5,13 @@ BIN := $(VENV)/bin
 READY := $(VENV)/.ready
 DEVELOPING := $(VENV)/.developing
 WORKERS ?= 2
+PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 
 # Compiled modules are kept, also where the environment says otherwise: the tests start hundreds of processes.
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test check lint suite bench mutants histories golden validate determinism clean
+.PHONY: help run test test-slow test-all check lint suite digests examples reference bench mutants histories validate determinism clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -32,11 +33,17 @@ $(DEVELOPING): $(READY)
 run: $(READY)  ## set up if needed, run scenarios/quickstart.yaml, print its summary and where the figures are
 	$(BIN)/feitian run scenarios/quickstart.yaml
 
-test: $(DEVELOPING)  ## everything that CI runs: lint, types, layers, the whole test suite
+test: $(DEVELOPING)  ## the fast tier, for every change: lint, types, layers, unit tests, digests
 	@$(MAKE) --no-print-directory --jobs=2 --keep-going lint suite
 
 suite: $(DEVELOPING)
-	$(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
+	$(PYTEST) -m 'not slow' --durations=10 --durations-min=2
+
+test-slow: $(DEVELOPING)  ## the slow tier: notebooks, browser, planted bugs, statistical tests, quick examples
+	$(PYTEST) -m slow
+
+test-all: test  ## both tiers: everything that CI runs
+	@$(MAKE) --no-print-directory test-slow
 
 check: test  ## the same as test
 
@@ -56,8 +63,14 @@ histories: $(DEVELOPING)  ## long hunts: the checker of histories against brute 
 	$(BIN)/python -m tests.checking.agreement
 	$(BIN)/python tests/paxos/adversary.py
 
-golden: $(DEVELOPING)  ## run every shipped scenario and refresh results/reference/
-	$(BIN)/python -m tests.golden
+digests: $(DEVELOPING)  ## rewrite tests/digests.txt and print which changed; ARGS='pangu/ check/' selects scenarios
+	$(BIN)/python -m tests.digests -j $(WORKERS) $(ARGS)
+
+examples: $(DEVELOPING)  ## run all examples and templates at full size, resumably; ARGS='--max-seconds 120' skips long ones
+	$(BIN)/python -m tests.examples -j $(WORKERS) $(ARGS)
+
+reference: $(DEVELOPING)  ## for a release: refresh the showcase in results/reference/ and the notebooks
+	$(BIN)/python -m tests.reference -j $(WORKERS) $(ARGS)
 
 validate: $(READY)  ## run every validation scenario: simulated beside published
 	$(BIN)/feitian validate

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../feitian.schema.json
+# yaml-language-server: $schema=./feitian.schema.json
 name: quickstart
 question: A rack loses power while clients write and read. How long are chunks at risk, and what do the clients feel?
 seed: 42

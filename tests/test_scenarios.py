@@ -1,73 +1,47 @@
-"""Every shipped scenario lints clean, runs, and gives the same digest again."""
+"""Every shipped scenario lints clean, and its short variant gives the recorded digest."""
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
-from golden import SCENARIOS, reference_of, shipped
 
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.kernel import SECOND
-from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import build
-
-#: The beginning of each scenario; what it expects of its end is not looked at.
-BEGINNING = {"warmup": "0s", "runs": 1}
-
-#: Other than the first 10 s. Two of them do tens of thousands of operations in each simulated second.
-BEGINNINGS = {
-    "read-write-mix": {"duration": "100ms", "sample_every": "50ms"},
-    "zookeeper-throughput": {"duration": "100ms", "sample_every": "50ms"},
-    "leader-failover": {"duration": "5s"},
-    # Else the second database would be made after the end.
-    "rds-restore": {"rds.databases[1].restore.at": "5s"},
-    # Not the slowest of its policies, and fewer requests.
-    "openb-packing": {"load[0].policy": "best-fit"},
-    # Placing ten petabytes takes minutes, and its 60,000 disks take seconds.
-    "ten-petabytes-year": {"pangu.dataset.bytes": "10TB", "cluster.machines_per_rack": 2},
-    "first-year": {"pangu.dataset.bytes": "1TB", "cluster.machines_per_rack": 2},
-    "yahoo-hdfs": {"pangu.dataset.bytes": "1TB", "cluster.machines_per_rack": 2},
-    "tiered": {"pangu.dataset.bytes": "10GiB", "cluster.machines_per_rack": 2},
-    "rebuild": {"pangu.dataset.bytes": "1TB"},
-    "copysets": {"pangu.dataset.bytes": "1TB"},
-    "balance": {"pangu.dataset.bytes": "1TB"},
-    "burst": {"pangu.dataset.bytes": "1TB"},
-    # As many racks, with a twentieth of the machines.
-    "spread-5000": {"cluster.machines_per_rack": 2},
-    # A trace of which nothing falls into the run is refused: this is where its first disk fails.
-    "disk-year": {"faults[0].trace.start": "2019-01-09T12:11:20-0500"},
-}
+from feitian_sim.kernel import MissingDataError
+from feitian_sim.scenario import load, scenario_schema
+from tests.digests import SCENARIOS, SLOW, path_of, recorded, shipped, short_variant, unreached
 
 
-@pytest.mark.parametrize("scenario", shipped(), ids=lambda path: str(path.relative_to(SCENARIOS)))
-def test_it_lints_clean(scenario: Path, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["lint", str(scenario)]) == ExitCode.DONE
+@pytest.mark.parametrize("name", shipped())
+def test_it_lints_clean(name: str, capsys: pytest.CaptureFixture[str]):
+    assert invoke(["lint", str(path_of(name))]) == ExitCode.DONE
     assert "0 problems" in capsys.readouterr().err
 
 
-@pytest.mark.parametrize("scenario", shipped(), ids=lambda path: str(path.relative_to(SCENARIOS)))
-def test_its_beginning_runs_and_repeats(scenario: Path, tmp_path: Path, request: pytest.FixtureRequest):
-    needs_trace = any(name in scenario.stem for name in ("flow-oracle", "disk-year", "alibaba", "openb", "ecs-arrivals"))
-    data = request.getfixturevalue("data_dir") if needs_trace else None
-    whole = load(scenario).scenario
-    if whole.check:
-        # It says itself how long it must be. Its reference is the same run, made by another process.
-        reference = (reference_of(scenario) / "digest").read_text().strip()
-        assert feitian_sim.run(scenario, output=tmp_path).digest == reference
-        return
-    # No more of one that is short itself.
-    duration = min(10 * SECOND, whole.duration)
-    beginning = {**BEGINNING, "duration": f"{duration}ns", **BEGINNINGS.get(scenario.stem, {})}
-    if (whole.sample_every or 0) > duration:
-        beginning["sample_every"] = beginning["duration"]
-    first = feitian_sim.run(scenario, overrides=beginning, output=tmp_path, data=data).digest
-    settings = [f"{key}={value}" for key, value in beginning.items()]
-    again = build(load(scenario, settings, data=[data] if data else [])).run().digest
-    assert first == again
-    assert len(first) == 32
+def test_the_digest_file_has_exactly_the_shipped_scenarios():
+    assert list(recorded()) == shipped(), "run `make digests`"
+
+
+@pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.slow] * (name in SLOW)) for name in shipped()])
+def test_the_short_variant_gives_the_recorded_digest(name: str, tmp_path: Path, request: pytest.FixtureRequest):
+    """The digest was recorded by another process, without writing results."""
+    settings = short_variant(name)
+    try:
+        done = feitian_sim.run(path_of(name), overrides=settings, output=tmp_path)
+    except MissingDataError:
+        request.getfixturevalue("data_dir")  # Skips the test if the folder of traces is absent.
+        raise
+    assert done.digest == recorded()[name], "if the change is intended, run `make digests` and say why in the commit"
+    fact_kinds = [path.stem for path in Path(done.directory).glob("runs/base/*/facts/*.parquet")]
+    assert unreached(load(path_of(name), settings).scenario, fact_kinds) == []
+
+
+def test_the_committed_schema_is_up_to_date():
+    committed = json.loads((SCENARIOS / "feitian.schema.json").read_text(encoding="utf-8"))
+    assert committed == json.loads(json.dumps(scenario_schema())), "run `feitian schema > scenarios/feitian.schema.json`"
 
 
 @pytest.mark.slow

@@ -93,12 +93,15 @@ def _compare_file(
 
 def answer_compared(done: Compared, metrics: tuple[str, ...], as_json: bool) -> ExitCode:
     """Print the results of a comparison."""
+    from feitian_sim.cli.sweep import print_broken
+
+    print_broken(done.swept)
     for failed in done.swept.failed:
         click.echo(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}", err=True)
     _say(done.comparison, done, metrics, as_json)
     if done.swept.failed:
         return ExitCode.SOME_FAILED
-    return ExitCode.FAILED if done.swept.broken else ExitCode.DONE
+    return ExitCode.DONE if done.swept.held else ExitCode.FAILED
 
 
 def _share(text: str) -> float:
@@ -212,7 +215,9 @@ def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
         "digest": swept.digest,
         "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in swept.failed],
         "expectations": [
-            {"axes": dict(one.point.values), "run": one.run, "text": one.expectation, "ok": False} for one in swept.broken
+            {"axes": dict(failure.point.values), "run": failure.run, "text": failure.expectation, "ok": False}
+            | ({"expected": True} if failure.declared else {})
+            for failure in swept.broken
         ],
         "directory": str(swept.directory),
         "figures": [str(path) for path in swept.figures],

@@ -33,9 +33,9 @@ def _columns(kind: str) -> tuple[str, ...]:
 
 def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "scenarios":
-        from feitian_sim.experiments.shipped_scenarios import shelved
+        from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
 
-        return [(found.id, found.question) for found in shelved()]
+        return [(found.id, found.question) for found in shipped_scenarios()]
     if kind == "metrics":
         from feitian_sim.scenario.metrics import library
 
@@ -87,7 +87,7 @@ def explain_command(key: str, as_json: bool) -> None:
 
 
 def _found(key: str) -> tuple[Explanation, ...]:
-    from feitian_sim.experiments.shipped_scenarios import shelved
+    from feitian_sim.experiments.shipped_scenarios import shipped_scenarios
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario.explain import Explanation
     from feitian_sim.scenario.glossary import meanings
@@ -102,7 +102,7 @@ def _found(key: str) -> tuple[Explanation, ...]:
         # `feitian list policies` shows some policies with their kind: "fairness: drf".
         return meanings(key.rpartition(": ")[2])
     except ScenarioError:
-        for scenario in shelved():
+        for scenario in shipped_scenarios():
             if key == scenario.id:
                 return (Explanation(key, f"a scenario: feitian run {scenario.path}", "", "", "", scenario.question),)
         raise

@@ -83,15 +83,21 @@ def answer(done: Swept, as_json: bool) -> ExitCode:
     for point, record in done.records:
         for words in record.warnings:
             click.echo(f"warning: {' '.join(point.overrides)} run {record.run}: {words}", err=True)
-    for broken in done.broken:
-        click.echo(f"did not hold: {' '.join(broken.point.overrides)} run {broken.run}: {broken.expectation}", err=True)
+    print_broken(done)
     if as_json:
         print_json(_document(done))
     else:
         _print(done)
     if done.failed:
         return ExitCode.SOME_FAILED
-    return ExitCode.FAILED if done.broken else ExitCode.DONE
+    return ExitCode.DONE if done.held else ExitCode.FAILED
+
+
+def print_broken(done: Swept) -> None:
+    """Print the expectations that did not hold, to standard error."""
+    for broken in done.broken:
+        status = "did not hold" if broken.declared is None else "failed as expected"
+        click.echo(f"{status}: {' '.join(broken.point.overrides)} run {broken.run}: {broken.expectation}", err=True)
 
 
 def warn_of(file: Path, options: SweepOptions) -> None:
@@ -162,7 +168,9 @@ def _document(done: Swept) -> dict[str, Any]:
         ],
         "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in done.failed],
         "broken": [
-            {"axes": dict(one.point.values), "run": one.run, "expectation": one.expectation} for one in done.broken
+            {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
+            | ({"expected": True} if failure.declared else {})
+            for failure in done.broken
         ],
         "directory": str(done.directory),
         "figures": [str(path) for path in done.figures],

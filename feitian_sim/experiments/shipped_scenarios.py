@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+from ruamel.yaml import YAML, YAMLError
+
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario.problems import suggestion
 
 VALIDATION = "validation"
+#: Folders whose scenarios are the input of ``feitian check`` and ``feitian validate``; all others are examples.
+_NOT_EXAMPLES = ("check", VALIDATION)
+#: A top-level ``question`` or ``description`` with its indented continuation lines.
+_SUMMARY_KEYS = re.compile(r"^(?:question|description):.*\n?(?:(?:[ \t].*)?\n)*", re.MULTILINE)
 
 
 @dataclass(frozen=True, slots=True)
-class Shelved:
+class ShippedScenario:
     """A shipped scenario. ``id``: its path under the folder, without ``.yaml``."""
 
     id: str
@@ -21,15 +27,13 @@ class Shelved:
 
     @property
     def question(self) -> str:
-        """The question of the scenario, read without loading it, so that a broken scenario is still listed."""
-        from feitian_sim.scenario.source import read
-
+        """The question of the scenario. Nothing else is parsed, so this is fast and a broken scenario is still listed."""
         try:
-            source, _ = read(self.path)
-        except ScenarioError as error:
-            return f"(cannot be read: {str(error).splitlines()[0]})"
-        said = source.data.get("question") or source.data.get("description") or ""
-        return " ".join(str(said).split())
+            text = "".join(_SUMMARY_KEYS.findall(self.path.read_text(encoding="utf-8-sig") + "\n"))
+            keys = YAML(typ="safe", pure=True).load(text) or {}
+        except (OSError, UnicodeDecodeError, YAMLError):
+            return f"(cannot be read: see feitian lint {self.path})"
+        return " ".join(str(keys.get("question") or keys.get("description") or "").split())
 
 
 def folder() -> Path:
@@ -45,15 +49,19 @@ def folder() -> Path:
     )
 
 
-def shelved() -> Iterator[Shelved]:
-    """Every shipped scenario, by path."""
+def shipped_scenarios() -> Iterator[ShippedScenario]:
+    """Every shipped scenario: the quickstart, the other examples by path, then checks and validations."""
     root = folder()
-    for path in sorted(root.rglob("*.yaml")):
-        yield Shelved(path.relative_to(root).with_suffix("").as_posix(), path)
+    paths = [path.relative_to(root) for path in root.rglob("*.yaml")]
+    for path in sorted(paths, key=lambda path: (path.parts[0] in _NOT_EXAMPLES, len(path.parts) > 1, path)):
+        yield ShippedScenario(path.with_suffix("").as_posix(), root / path)
 
 
 def validations(names: tuple[str, ...] = ()) -> list[Path]:
     """The validation scenarios with these names, or all. Raises ScenarioError for an unknown name."""
+    # Imported here: the package takes a second to load, and a listing does not need it.
+    from feitian_sim.scenario.problems import suggestion
+
     paths = {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
     for name in names:
         if name not in paths:

@@ -32,6 +32,7 @@ from feitian_sim.experiments.validate import reference_of
 from feitian_sim.kernel import SECOND, EnvironmentRefusal
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
+from feitian_sim.scenario.model import ExpectedFailure
 
 #: Draws the figures of a sweep's folder into it; returns the files written. Passed in from the layer above.
 Render = Callable[[Path], list[Path]]
@@ -75,11 +76,12 @@ class Failed:
 
 @dataclass(frozen=True, slots=True)
 class Broken:
-    """An expectation that did not hold in a run."""
+    """An expectation that did not hold in a run; ``declared``: the entry of ``expected_failures`` that covers it."""
 
     point: Point
     run: int
     expectation: str
+    declared: ExpectedFailure | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -100,6 +102,11 @@ class Swept:
     directory: Path
     figures: tuple[Path, ...]
     broken: tuple[Broken, ...]
+
+    @property
+    def held(self) -> bool:
+        """Whether every expectation held, apart from those that the scenario declares as expected failures."""
+        return all(failure.declared is not None for failure in self.broken)
 
     @property
     def name(self) -> str:
@@ -261,11 +268,18 @@ def shown_of(study: Study, found: Found) -> tuple[str, ...]:
 
 def _broken(study: Study, found: Found) -> tuple[Broken, ...]:
     return tuple(
-        Broken(point, record.run, verdict.text)
+        Broken(point, record.run, verdict.text, _declared(study, point, verdict.metric))
         for point, record in found.records
         for verdict in summaries.judged(study.base.expectations, [record])
         if not verdict.held
     )
+
+
+def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None:
+    for failure in study.base.scenario.expected_failures:
+        if failure.metric == metric and all((key, said(value)) in point.values for key, value in failure.variant.items()):
+            return failure
+    return None
 
 
 def _keep(study: Study, folder: Building, found: Found, began: Began, error: KeyboardInterrupt) -> None:

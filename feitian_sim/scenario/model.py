@@ -49,6 +49,17 @@ from feitian_sim.shennong.subsystem import SHENNONG
 from feitian_sim.workloads.config import KINDS, LoadConfig, any_of
 
 
+class ExpectedFailure(StrictModel):
+    """Variants of a sweep that are meant to fail the expectations on one metric."""
+
+    variant: dict[str, Any] = Field(
+        min_length=1,
+        description="A value for some axes of the sweep; the other axes may have any value.",
+        examples=[{"dayu.care.canary_for": "10s"}],
+    )
+    metric: str = Field(description="The metric, as it is written under expect.", examples=["dayu.machines_hit_count"])
+
+
 class Scenario(StrictModel):
     """A whole experiment: cluster, software, load, faults, and what is expected of it."""
 
@@ -112,6 +123,15 @@ class Scenario(StrictModel):
         default=(),
         description="What must hold, METRIC OP VALUE; decides the exit code.",
         examples=[["pangu.chunks_lost == 0", "pangu.recovery_s.p95 < 30m"]],
+    )
+    expected_failures: tuple[ExpectedFailure, ...] = Field(
+        default=(), description="Variants of the sweep that are meant to fail; they do not change the exit code."
+    )
+    expected_warnings: tuple[Annotated[str, Field(min_length=1)], ...] = Field(
+        default=(),
+        description="Part of the text of each warning that the scenario is meant to give. These are still printed; in a "
+        "shipped example any other warning is an error.",
+        examples=[["the run ended after"]],
     )
     sweep: dict[str, tuple[Any, ...]] = Field(
         default={},

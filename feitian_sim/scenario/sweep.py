@@ -7,6 +7,8 @@ from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
+from feitian_sim.scenario.expectations import parse_expectation
+from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.overrides import key_path, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
 from feitian_sim.scenario.problems import Problem, ScenarioProblems, suggestion
@@ -18,7 +20,7 @@ _VALUES_TRIED = 64
 
 
 def axes_are_valid(draft: Draft) -> Iterator[Problem]:
-    """The problems of ``sweep`` and ``check.knobs``; called when the scenario has no others."""
+    """The problems of ``sweep``, ``expected_failures`` and ``check.knobs``; called when the scenario has no others."""
     for key, values in draft.scenario.sweep.items():
         path = key_path(key)
         if path is None or path[0] in {"sweep", "extends", "name", "seed", "runs"}:
@@ -27,11 +29,30 @@ def axes_are_valid(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("sweep", key), message, at_key=True)
             continue
         yield from _axis(draft, ("sweep",), key, values)
+    yield from _expected_failures(draft)
     for key, values in draft.scenario.check.knobs.items() if draft.scenario.check is not None else ():
         if key_path(key) is None:
             yield draft.problem(("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True)
         else:
             yield from _axis(draft, ("check", "knobs"), key, values)
+
+
+def _expected_failures(draft: Draft) -> Iterator[Problem]:
+    """Each entry of ``expected_failures`` must name variants that exist, and a metric under ``expect``."""
+    scenario = draft.scenario
+    metrics = [parse_expectation(text, library(scenario.subsystems)).metric for text in scenario.expect]
+    for index, failure in enumerate(scenario.expected_failures):
+        path = ("expected_failures", index)
+        if failure.metric not in metrics:
+            message = f"no line under expect is about {failure.metric!r}{suggestion(failure.metric, metrics)}"
+            yield draft.problem((*path, "metric"), message)
+        for key, value in failure.variant.items():
+            if key not in scenario.sweep:
+                message = f"{key!r} is not an axis under sweep{suggestion(key, scenario.sweep)}"
+                yield draft.problem((*path, "variant", key), message, at_key=True)
+            elif value not in scenario.sweep[key]:
+                values = ", ".join(map(str, scenario.sweep[key]))
+                yield draft.problem((*path, "variant", key), f"{value} is not a value of the axis {key} ({values})")
 
 
 def _axis(draft: Draft, section: tuple[str, ...], key: str, values: tuple[Any, ...]) -> Iterator[Problem]:

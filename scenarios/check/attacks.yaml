@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-attacks
 question: Is anybody let through who tries every kind of void capability at every server, while servers come and go?

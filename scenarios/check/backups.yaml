@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: databases.yaml
 name: check-backups
 question: Does a database that is restored to an instant have what another one had then, whatever fails?

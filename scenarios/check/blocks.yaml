@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-blocks
 question: Does each block of a random access file hold its last write, whoever had the file, and whatever failed?

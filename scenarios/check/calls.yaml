@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-calls
 question: Does a call that must not run twice run at most once, whatever happens to servers, machines and connections?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-chunks
 question: Does the file system keep its promises when masters and chunk servers fail, and its disks rot?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-coding
 question: Is coded data kept and read rightly while replicas become stripes, and masters, servers and disks fail on the way?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-damage
 question: Are damaged bytes ever handed out, or good replicas trimmed, while disks rot all the time and servers come back?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: instances.yaml
 name: check-databases
 question: Does a database of RDS keep every transaction that has committed, and the order of all of them, whatever fails?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-disabled
 question: Is a machine that an application has found bad given no work, and tried again in time, whatever fails?

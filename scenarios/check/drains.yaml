@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-drains
 question: Does every drain, renewal and registration come to its end, whatever fails on the way?
 description: >-

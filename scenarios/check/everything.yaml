@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: pages.yaml
 name: check-everything
 question: Do all parts of the platform keep their promises together, whatever fails?

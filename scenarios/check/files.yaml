@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-files
 question: Do files and directories stay what their clients have made of them, by every operation, when masters and servers fail?

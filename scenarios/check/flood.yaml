@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-flood
 question: Do credits hold back those who send too much, and come back whatever happens, when windows are small and full?

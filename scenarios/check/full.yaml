@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-full
 question: Is what was written kept, and is no disk ever fuller than it is, when there is no room for what is to be written?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-fuxi
 question: Does every job end right, each instance once, when masters, Tubos, workers and machines fail?
 description: >-

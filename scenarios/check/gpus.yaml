@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-gpus
 question: Does no process start on a GPU that is full, on machines of three kinds, whichever master counts the cards?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: tables.yaml
 name: check-instances
 question: Does each instance of ECS run once and keep its disks, whatever its user asks for and whatever fails?

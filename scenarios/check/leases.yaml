@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-leases
 question: Is a read under a lease ever older than a write that another leader has acknowledged?

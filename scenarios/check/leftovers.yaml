@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-leftovers
 question: Does what was deleted, or is there once too often, go from all servers, though orders to drop it get lost?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: nuwa.yaml
 name: check-locks
 question: Does what a lock guards ever take work from two holders, when holders are paused and sessions are short?

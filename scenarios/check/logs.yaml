@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: chunks.yaml
 name: check-logs
 question: Does a log keep every acknowledged record, in order, when servers fail and other clients take it over?

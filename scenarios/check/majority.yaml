@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: logs.yaml
 name: check-majority
 question: Does a log keep every acknowledged record if two of three replicas acknowledge it?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-members
 question: Does coordination keep its promises while servers join, leave, and are replaced for the disks that they lost?

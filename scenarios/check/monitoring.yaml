@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-monitoring
 question: Does every alarm rest on samples, and does every subscription outlive the master, whatever fails?
 description: >-

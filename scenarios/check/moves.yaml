@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-moves
 question: Does a service's name lead to the servers that live, while they move and die and sessions end?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-nuwa
 question: Does coordination keep its promises, whatever goes wrong with two of five servers?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: tables.yaml
 name: check-objects
 question: Is each object of OSS whole, read and listed at once, whatever fails below it?

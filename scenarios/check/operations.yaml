@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-operations
 question: Does the platform get its new versions, and lose none that it needs, while machines come and go and anything fails?
 description: >-

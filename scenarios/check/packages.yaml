@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-packages
 question: Does a worker ever start without its whole package, whoever dies while packages go from machine to machine?
 description: >-

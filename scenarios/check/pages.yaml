@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: instances.yaml
 name: check-pages
 question: Does each request of a web application's user end once, and right, whatever fails and while versions are released?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-pangu
 question: Does the file system keep what it has acknowledged, whatever goes wrong with a minority of its masters and its servers?
 description: >-

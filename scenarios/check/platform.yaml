@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-platform
 question: Does the whole platform keep its promises under random faults and attacks?
 description: >-

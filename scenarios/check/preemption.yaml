@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-preemption
 question: Does the least urgent always go first when there is not enough for all, whoever fails meanwhile?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-queries
 question: Does a query of ODPS give the answer of its rows, whatever fails while it runs?
 description: >-

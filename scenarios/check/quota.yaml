@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-quota
 question: Does a quota group get back what it is sure of, and does nobody lose more than that, whatever fails?
 description: >-

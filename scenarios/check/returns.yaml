@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-returns
 question: Is a replica that missed a write while its server was away ever taken for a good one?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: calls.yaml
 name: check-rights
 question: Do capabilities hold over changes of keys and of the authority, and does nobody get past a guard?

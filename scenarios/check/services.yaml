@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-services
 question: Does a partition of a service ever have two owners, or none for long, whatever goes wrong with workers, masters, clocks and the network?
 description: >-

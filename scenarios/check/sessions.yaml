@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-sessions
 question: Does a client that goes from server to server ever see a state older than it has seen before?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: queries.yaml
 name: check-shuffles
 question: Does a query keep all its rows when machines die in the middle of a shuffle?

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: fuxi.yaml
 name: check-stops
 question: Does a worker stay away when it is stopped before it has started, and is every end of a process heard at last?

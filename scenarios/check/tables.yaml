@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-tables
 question: Does a table of OTS keep its promises when workers, masters, servers and disks fail while partitions split, merge and move?
 description: >-

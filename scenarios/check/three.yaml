@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: check-three
 question: Does the smallest group that survives a death keep its promises when its members die around every write?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 extends: three.yaml
 name: check-watches
 question: Is whoever watches a file told of each change, once, in order and before it sees the change?

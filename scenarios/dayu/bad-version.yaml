@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: bad-version
 question: How far does a version get that fails only under load, and what does more caution cost?
 description: >-
@@ -44,3 +44,7 @@ expect:
 sweep:
   dayu.care.canary_for: [10s, 1m]
   dayu.care.batch: [10%, 50%]
+
+expected_failures:
+  # The alarm rule needs 30 s of samples, so the gate behind this canary opens before the alarm fires.
+  - {variant: {dayu.care.canary_for: 10s}, metric: dayu.machines_hit_count}

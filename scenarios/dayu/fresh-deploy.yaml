@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: fresh-deploy
 question: How long does it take from bare machines to the first file, and which part of the platform takes how much of it?
 description: >-

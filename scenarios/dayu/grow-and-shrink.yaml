@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: grow-and-shrink
 question: What do tenants feel while a rack joins the platform and other machines leave it for good?
 description: >-

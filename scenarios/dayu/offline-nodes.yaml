@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: offline-nodes
 question: What becomes of machines that are down or cut off while an upgrade passes them?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rolling-upgrade
 question: What do tenants feel while every process of a platform of 200 machines gets another version?
 description: >-

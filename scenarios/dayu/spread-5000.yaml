@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: spread-5000
 question: Does a package still spread in nearly the shortest possible time when 5,000 machines want it?
 description: >-

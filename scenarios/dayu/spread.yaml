@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: spread
 question: How long does a package take from one machine to all others, if they hand it to each other, and if they do not?
 description: >-

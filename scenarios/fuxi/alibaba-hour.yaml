@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: alibaba-hour
 question: How does a real half hour of Alibaba's batch jobs run on Fuxi, and how long do jobs wait?
 description: >-

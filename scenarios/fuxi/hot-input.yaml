@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: hot-input
 question: What do temporary copies of a chunk win that every instance of a task reads?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: locality
 question: How many maps run where their input is, and what does it save, when the cluster is busy?
 description: >-

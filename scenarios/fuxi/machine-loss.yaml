@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: machine-loss
 question: Two machines die under a job, one of them for good. What runs again, and how much later is the job done?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: master-failover
 question: The FuxiMaster is killed under load. Does anything that runs notice, and when is scheduling back?
 description: >-

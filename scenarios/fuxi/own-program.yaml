@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: own-program
 question: What does the skew of a join's keys cost, with jobs and tasks that a user's own classes describe?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: quota-and-preemption
 question: A group that had nothing to do comes back for its quota. How soon does it have it, and who gives way?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: service-partitions
 question: What do a service's users feel when hot partitions are split and moved, and when a machine with partitions is cut off?
 description: >-

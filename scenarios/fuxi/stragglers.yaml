@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: stragglers
 question: Some machines are slow. How much sooner is a job done with backup instances?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: wordcount
 question: How long does it take to count the words of 20 GB, and where does the time go?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: flow-control
 question: A server that takes 20 ms for each request is flooded with large ones. What does it hold, and do others on the same machines notice?
 description: >-

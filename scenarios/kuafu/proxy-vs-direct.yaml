@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: proxy-vs-direct
 question: How many connections does a machine keep, with one proxy each and without, from 10 to 5,000 machines?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: election-and-locks
 question: Do locks exclude, and what do fencing tokens catch, while machines of holders and servers are cut off or crash?
 seed: 31

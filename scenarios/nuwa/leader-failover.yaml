@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: leader-failover
 question: How long do writes and reads pause when Nuwa's leader dies, and is anything lost when two of five servers are gone?
 description: >-

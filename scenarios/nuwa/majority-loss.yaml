@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: majority-loss
 question: Three of Nuwa's five servers are killed. Do writes stop, do reads go on, and is anything lost when they are back?
 seed: 12

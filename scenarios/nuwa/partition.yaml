@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: partition
 question: What do clients feel when Nuwa's leader is cut off alone, with a minority, or can only hear and not be heard?
 description: >-

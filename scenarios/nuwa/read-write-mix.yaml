@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: read-write-mix
 question: How does Nuwa's throughput depend on the number of servers and on the share of reads?
 description: Clients with ten operations under way each keep every server busy. Reads add up over servers; writes all go through one leader.

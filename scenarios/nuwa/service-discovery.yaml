@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: service-discovery
 question: Do callers follow a service whose servers move every ten seconds, and lose machines besides?
 seed: 41

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: burst
 question: Which placement survives a rack that is lost, and which survives that 1 % of the machines do not come back?
 description: >-

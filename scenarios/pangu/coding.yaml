@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: coding
 question: What do erasure codes save in space against three replicas, and what do they cost in repair and to readers?
 description: >-

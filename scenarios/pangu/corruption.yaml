@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: corruption
 question: Disks rot and lose sectors under the readers. Does a client ever get wrong bytes, and is what is found repaired?
 seed: 11

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: decommission
 question: A rack is decommissioned and two more machines are drained under load, and a machine crashes meanwhile. Is anything endangered?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: disk-year
 question: A year of real disk failures on a hundred machines. Is every failure accounted for, and is anything lost?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: durability
 question: Which redundancy reaches eleven nines at the lowest cost, and how much repair traffic does it cause?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: expansion
 question: A cluster that is half full grows by a fifth under load. Who fills up, what moves, and what do users feel?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: first-year
 question: The published first year of a new cluster. What does it do to the data, and how much is copied in vain?
 description: >-

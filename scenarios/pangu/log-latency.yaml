@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: log-latency
 question: When is it faster to send an append to all replicas at once, and when from one replica to the next?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: master-failover
 question: Each of the three masters is lost in turn, the active one by crash, kill and isolation. Is anything that was acknowledged lost, and how long do clients pause?
 description: >-

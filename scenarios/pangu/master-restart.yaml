@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: master-restart
 question: The only master is killed under load and restarted. Is anything that was acknowledged lost, and how long do clients pause?
 seed: 7

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mixed-machines
 question: Which placement fills small old machines and large new ones evenly, and what does the loss of a new one cost?
 description: >-

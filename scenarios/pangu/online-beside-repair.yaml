@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: online-beside-repair
 question: How long do users wait for small appends and reads while a repair keeps all disks busy, with and without classes of traffic?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: placement
 question: Which placement of replicas recovers fastest, loses least in a burst, and costs the least?
 description: >-

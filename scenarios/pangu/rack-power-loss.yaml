@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rack-power-loss
 question: How long are chunks at risk when one of twenty racks loses power for good, and what do clients feel meanwhile?
 seed: 42

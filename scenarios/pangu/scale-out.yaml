@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: scale-out
 question: Does the throughput of all clients together grow with the cluster, from 20 to 1,000 servers?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ten-petabytes-year
 question: A year of failures in a cell of 5,000 servers with 10 PB. What is repaired, how fast, and is anything lost?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: day-in-the-life
 question: What do the users of all services feel in a bad hour, with a dead rack, a dead switch and an upgrade in the middle?
 description: >-

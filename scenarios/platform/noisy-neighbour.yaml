@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: noisy-neighbour
 question: What does one tenant's batch do to another's web pages, and do quotas and classes of traffic keep it away?
 description: >-

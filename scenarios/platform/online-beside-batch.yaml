@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: online-beside-batch
 question: How long do tenants wait for rows while Fuxi sorts and Pangu repairs on the same disks, with and without classes of traffic?
 description: >-

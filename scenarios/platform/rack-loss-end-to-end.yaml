@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rack-loss-end-to-end
 question: A rack loses power. What happens in each layer, one because of the other, until a user of a web page notices?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ace-release
 question: What do users notice when a good version of an application is released, a bad one, and one that never gets healthy?
 description: >-

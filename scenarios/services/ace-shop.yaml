@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ace-shop
 question: Does a shop follow its day and a flash crowd, and what do its users feel until more instances serve?
 description: >-

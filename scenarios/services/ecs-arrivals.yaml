@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ecs-arrivals
 question: How many hosts do the virtual machines of a real cloud need over a day, and what of these hosts stays unsold?
 description: >-

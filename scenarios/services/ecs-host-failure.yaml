@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ecs-host-failure
 question: How long are users without their instances when a host dies, and when a whole rack does?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ecs-live-migration
 question: How long does a live migration take, and pause its instance, when the instance writes to its memory faster and faster?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ecs-placement
 question: Which policy for the choice of hosts refuses the fewest instances, needs the fewest hosts, and loses least with a rack?
 description: >-

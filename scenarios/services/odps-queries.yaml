@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: odps-queries
 question: What do queries on a week of sales answer, and how long do they take, when a machine that works for them crashes?
 description: >-

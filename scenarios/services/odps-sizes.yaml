@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: odps-sizes
 question: How much longer do reports take when two projects ask for them at once, and one of them has a guaranteed share?
 description: >-

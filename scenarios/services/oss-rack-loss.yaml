@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: oss-rack-loss
 question: What do clients of the object store feel when a rack with a server of each service loses power for a minute?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: oss-steady
 question: How long do reads and writes of small and of large objects take, and how much space do overwritten ones hold?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ots-hot-partition
 question: How soon does a table that has outgrown one worker get the others?
 description: >-

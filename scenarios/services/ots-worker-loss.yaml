@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ots-worker-loss
 question: How long do users of a table wait when the process of a worker dies, and when its whole machine does?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ots-ycsb
 question: How does the latency of reads and updates grow with the throughput that is asked of a table?
 description: >-

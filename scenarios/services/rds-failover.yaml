@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rds-failover
 question: How long does a database stand still when the machine of its primary dies, and is anything lost?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rds-oltp
 question: How many transactions does a database carry, and what does a commit cost with and without a standby?
 description: >-

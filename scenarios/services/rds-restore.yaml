@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rds-restore
 question: How long does it take to get a database back as it was before a mistake?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: cost
 question: What does monitoring cost, from 50 to 5,000 machines?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: detection
 question: Which faults does monitoring notice, how soon, and how often is it wrong, with fixed limits and with comparisons?
 description: >-

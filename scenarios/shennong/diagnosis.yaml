@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: diagnosis
 question: When a switch, a rack, a master or a disk fails, which part does monitoring name first?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: master-loss
 question: How long is monitoring blind when its own master, its monitor and the machine of both are lost?
 description: >-

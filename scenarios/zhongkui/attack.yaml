@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: attack
 question: A compromised machine tries forged, stolen, altered and outdated capabilities on Nuwa, Pangu and the authority. Does any get through?
 description: >-

@@ -196,6 +196,7 @@ def test_a_folder_that_cannot_be_written_is_refused_before_the_hunt(tmp_path: Pa
     assert "is a file: results need a folder" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_a_scenario_that_fails_by_itself_is_told_so():
     from feitian_sim.experiments.check.seed_search import fails_by_itself
 

@@ -60,6 +60,7 @@ def test_times_and_seeds_are_summed():
     assert "paxos.Accept" not in found.never("messages")
 
 
+@pytest.mark.slow
 def test_several_checks_have_one_coverage(capsys: pytest.CaptureFixture[str]):
     options = ["-n", "2", "--coverage", "--double", "0", "--no-shrink", "-q"]
     assert invoke(["check", str(_NUWA), str(_CHECKS / "calls.yaml"), *options, "--json"]) == ExitCode.DONE

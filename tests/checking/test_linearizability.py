@@ -6,6 +6,8 @@ import random
 from collections import Counter
 from dataclasses import replace
 
+import pytest
+
 from feitian_sim.checking.history import MULTI, UNKNOWN, History, Operation, Part
 from feitian_sim.checking.linearizability import Verdict, check, check_all
 from feitian_sim.checking.models import Directory, Refusal, Register, TokenFile, TreeNode
@@ -243,6 +245,7 @@ def two_registers(chance: random.Random) -> History:
     return history
 
 
+@pytest.mark.slow
 def test_agrees_with_all_orders_of_operations_on_two_keys() -> None:
     def both(world: dict[str, object], op: str, argument: tuple[Part, ...]) -> object:
         results = []
@@ -268,6 +271,7 @@ def test_agrees_with_all_orders_of_operations_on_two_keys() -> None:
     assert min(found.values()) >= 400, found
 
 
+@pytest.mark.slow
 def test_zones_and_search_and_all_orders_agree_on_registers_with_unique_values() -> None:
     found: Counter[str] = Counter()
     by_zones = 0
@@ -303,6 +307,7 @@ def fails_there(verdict: Verdict, operations: list[Operation]) -> bool:
     return explains(before, EFFECTS["unique"]) and not explains(after, EFFECTS["unique"])
 
 
+@pytest.mark.slow
 def test_agrees_with_all_orders_of_small_histories() -> None:
     """Each verdict of the checker is that of the judge (:func:`agree` raises otherwise), and both are frequent."""
     found = agree(range(5_000))

@@ -10,10 +10,11 @@ from feitian_sim.experiments.check.failure_scenario import replayed
 from feitian_sim.experiments.estimate import estimate
 from feitian_sim.scenario import load
 
-_FOLDER = Path(__file__).resolve().parents[2] / "scenarios" / "regressions"
+_FOLDER = Path(__file__).resolve().parents[1] / "regressions"
 _FOUND = sorted(_FOLDER.glob("*.yaml"))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("scenario", _FOUND, ids=lambda path: path.stem)
 def test_what_failed_once_holds(scenario: Path):
     assert replayed(load(scenario)) == ""

@@ -52,6 +52,7 @@ def answer(cell: Path, capsys: pytest.CaptureFixture[str]):
     return run
 
 
+@pytest.mark.slow
 def test_the_three_methods_agree_with_each_other_and_with_the_closed_form(cell: Path):
     findings = Assessment(load(cell, LIKELY, runs=130)).verdict().findings
     # Either replica fails, and the other one within the two days.
@@ -140,6 +141,7 @@ def test_a_fault_that_no_method_follows_makes_the_answer_a_bound(answer):
     assert "disk-slow" in said
 
 
+@pytest.mark.slow
 def test_repairs_without_room_make_the_answer_a_bound(answer):
     full = ("--set", "cluster={racks: 3, machines_per_rack: 1, machine: {disks: 2, disk: hdd-2tb}}", "--runs", "2")
     document, _ = answer(
@@ -148,6 +150,7 @@ def test_repairs_without_room_make_the_answer_a_bound(answer):
     assert "repairs are stuck" in document["variants"][0]["left_out"]
 
 
+@pytest.mark.slow
 def test_a_machine_that_never_returns_loses_its_data(answer):
     lost, crashed = (
         answer("--set", f"faults=[{{kind: {kind}, name: gone, rate: 10%/year, {ALL}}}]")[0]["variants"][0]
@@ -167,6 +170,7 @@ def test_notes_tell_of_a_small_dataset_and_of_no_rack_to_spare(cell: Path):
     assert "no spare failure domain" in tight
 
 
+@pytest.mark.slow
 def test_the_target_names_the_cheapest_first_and_the_folder_repeats(cell: Path):
     vary = {"pangu.redundancy": ["replicas-2", "replicas-3", "rs-4-2"]}
     found = feitian_sim.durability(cell, vary, target=8, output=cell.parent, runs=2, figures=True)
@@ -190,6 +194,7 @@ def test_a_wearing_disk_fails_as_often_as_its_renewals(cell: Path):
     assert source.strikes[-1] > 1.8 * source.strikes[0]
 
 
+@pytest.mark.slow
 def test_a_validation_names_its_method_and_what_it_cannot_express(cell: Path):
     rows = """\
 validation:

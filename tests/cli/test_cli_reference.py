@@ -41,6 +41,7 @@ def test_a_key_a_metric_and_an_id_are_explained(key: str, capsys: pytest.Capture
     assert _document(["explain", key], capsys)["description"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["policies", "scenarios"])
 def test_what_is_listed_is_explained(kind: str, capsys: pytest.CaptureFixture[str]) -> None:
     rows = _document(["list", kind], capsys)[kind]
@@ -54,6 +55,7 @@ def test_an_unknown_key_names_the_nearest(capsys: pytest.CaptureFixture[str]) ->
     assert "placement" in capsys.readouterr().err
 
 
+@pytest.mark.slow
 def test_the_schema_is_json_schema(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["schema"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["$schema"].startswith("http://json-schema.org/")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.wiring import build
@@ -27,6 +29,7 @@ load:
 """
 
 
+@pytest.mark.slow
 def test_an_alarm_turns_a_rollout_back_before_the_time_of_the_canary_is_over() -> None:
     """Clients soon use the server less, and then the alarm may be over before that."""
     platform = build(load_text(TEXT))

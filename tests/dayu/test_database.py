@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -120,6 +121,7 @@ _commands = st.one_of(
 )
 
 
+@pytest.mark.slow
 @given(st.lists(_commands, max_size=25), st.lists(_commands, max_size=25))
 def test_a_database_restored_from_its_image_goes_on_alike(before: list[Command], after: list[Command]):
     first, second = Database(ROLES, "1.0"), Database(ROLES, "1.0")

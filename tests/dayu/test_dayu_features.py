@@ -73,6 +73,7 @@ def _places(facts: Sequence[Any]) -> list[str]:
     return list(dict.fromkeys(fact.role for fact in facts))
 
 
+@pytest.mark.slow
 def test_d1_the_database_says_where_each_role_runs_and_never_reads_back_into_the_past() -> None:
     run = Run("operations: [{kind: machine-decommission, at: 10s, target: {machine: r4/m2}}]", MachineSwitchedOff)
     cell, sim = run.platform.cell(DayuCell), run.platform.sim
@@ -108,6 +109,7 @@ def test_d3_a_release_says_what_it_needs_and_brings_parameters() -> None:
     assert core.context.config.repair.per_server == 7
 
 
+@pytest.mark.slow
 def test_d4_the_platform_is_deployed_on_bare_machines() -> None:
     run = Run(
         "  bare: true\nload: [{kind: write, name: w, file_size: 1MiB, arrival: {kind: constant, rate: 1/s}}]",
@@ -157,6 +159,7 @@ def test_d7_a_release_that_does_not_start_goes_back_or_no_further(on_alarm: str,
     assert len(run.versions("pangu.chunkserver")) == 15
 
 
+@pytest.mark.slow
 def test_p4_files_are_served_while_every_process_of_pangu_is_replaced() -> None:
     more = _orders("{kind: upgrade, at: 5s, versions: {pangu: '1.1', nuwa: '1.1'}}")
     load = "load: [{kind: write, name: w, file_size: 16MiB, arrival: {kind: poisson, rate: 4/s}}]"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -25,6 +26,7 @@ def test_a_machine_that_returns_waits_for_the_batch():
     assert began[4:] == ["r1/m0"]
 
 
+@pytest.mark.slow
 @given(st.lists(st.tuples(st.integers(0, 2), st.integers(0, 3)), unique=True), st.integers(1, 4), st.randoms())
 def test_everybody_has_a_turn_and_the_limits_hold(places: list[tuple[int, int]], most: int, dice: object):
     down: list[str] = []

@@ -66,6 +66,7 @@ def placed(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 def test_runs_of_three_seeds_keep_their_own_figures(tmp_path: Path) -> None:
     path = tmp_path / "seeds-apart.yaml"
     path.write_text(LOST_MACHINE)
@@ -111,6 +112,7 @@ def test_a_changed_trace_is_another_input_wherever_it_lies(tmp_path: Path) -> No
     assert names[0] == names[1] != names[2]
 
 
+@pytest.mark.slow
 def test_sweeps_of_other_seeds_or_policies_stand_apart(placed: Path, tmp_path: Path) -> None:
     """Also where only a point of an axis names the policy."""
     placed.write_text(PLACED.replace('"mine.py:Mine"', "random"))
@@ -134,6 +136,7 @@ def test_a_result_is_verified_with_what_its_policy_imported(placed: Path, tmp_pa
     assert verify(done.directory).ok
 
 
+@pytest.mark.slow
 def test_a_run_without_figures_keeps_those_of_the_same_numbers(queue: Path, tmp_path: Path) -> None:
     out = tmp_path / "results"
     page = feitian_sim.run(queue, output=out, figures=True).directory / "report.html"

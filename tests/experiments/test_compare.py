@@ -73,6 +73,7 @@ def cell(tmp_path: Path) -> Path:
     return path
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("variants", "freedom"), [(2, 9), (4, 9), (4, 30), (10, 19)])
 def test_the_critical_value_is_dunnetts(variants: int, freedom: int):
     """Against scipy's procedure for unpaired samples, which has (k+1)(n-1) degrees of freedom."""
@@ -129,6 +130,7 @@ def test_mser_finds_where_a_transient_ends():
     assert mser5([1.0] * 10) == 0
 
 
+@pytest.mark.slow
 def test_variants_meet_the_same_chance_whatever_carries_them_out(queue: Path, tmp_path: Path):
     found = [
         compare(queue, SweepOptions(axes=CORES, runs=3, output=tmp_path / name, **engine))
@@ -153,6 +155,7 @@ def test_variants_meet_the_same_chance_whatever_carries_them_out(queue: Path, tm
     assert "definition" in row
 
 
+@pytest.mark.slow
 def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     """A difference under common random numbers has an interval at least three times narrower than without."""
     axes = {"pangu.placement": ("rack-spread", "random")}
@@ -173,6 +176,7 @@ def test_c6_the_pairing_pays(cell: Path, tmp_path: Path):
     assert theirs.high - theirs.low > 3 * (ours.high - ours.low)
 
 
+@pytest.mark.slow
 def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     (cell.parent / "emptiest.py").write_text(EMPTIEST, encoding="utf-8")
     vary = "--vary=pangu.placement=rack-spread,emptiest.py:Emptiest,copyset"
@@ -193,6 +197,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert json.loads(capsys.readouterr().out)["baseline"] == "rack-spread"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("body", "wrong"),
     [
@@ -271,6 +276,7 @@ def test_no_spare_rack_is_said_before_anything_is_run(cell: Path, tmp_path: Path
     assert "no spare failure domain" in capsys.readouterr().out
 
 
+@pytest.mark.slow
 def test_runs_are_added_until_the_precision_is_reached(queue: Path, tmp_path: Path):
     axes = {"cluster.machine.cores": ("1", "2")}
     found = compare(

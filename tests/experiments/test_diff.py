@@ -150,6 +150,7 @@ def test_repeated_runs_tell_what_stored_lines_tell(made: Made) -> None:
     assert repeated.remarks == ("the seeds differ: 1 and 2",)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plain", ["lines", "checkpoints"])
 def test_the_run_that_differs_is_named(made: Made, changed: Callable[..., Path], plain: str) -> None:
     def only_in_the_second(queue: RequestQueue, given: Any) -> None:

@@ -65,6 +65,7 @@ def test_what_is_deterministic_is_the_same_in_all_three_runs(small: Loaded) -> N
     assert found.words() == [f"the same in 3 runs: {found.digests[0]}"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("plant", WITHIN)
 def test_what_differs_within_one_process_is_found_there(small: Loaded, plant: str) -> None:
     found = _planted(small, plant)

@@ -168,6 +168,7 @@ def test_an_interrupted_sweep_is_taken_up(queue: Path, tmp_path: Path, monkeypat
     assert not kept.exists()
 
 
+@pytest.mark.slow
 def test_a_pattern_finds_what_was_stopped(queue: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]):
     """A shell hands ``out/queue-*-sweep`` on as it is while no whole folder matches, and whole ones alone otherwise."""
     out = tmp_path / "out"

@@ -144,6 +144,7 @@ def test_results_of_other_code_are_refused_with_both_digests(writes: Path, tmp_p
         why(tmp_path / "other", "request", "3")
 
 
+@pytest.mark.slow
 def test_the_command_prints_the_chain_and_what_can_be_asked(writes: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["why", str(writes)]) == ExitCode.DONE
     assert f"--request ingest:{_failed(writes)[0]}" in capsys.readouterr().out

@@ -242,6 +242,7 @@ def test_a_tubo_that_is_cut_off_loses_its_machine_and_is_used_again_when_it_is_c
     cell.assert_books_agree()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("kind", "share"), [("network-loss", "loss: 5%"), ("network-duplicate", "share: 20%")])
 def test_lost_and_doubled_messages_leave_the_books_equal(kind: str, share: str):
     links = "target: {role: fuxi.tubo, mode: all}"

@@ -35,6 +35,7 @@ def took_s(cell: Cell) -> list[float]:
     return [item.took_ns / 1e9 for item in cell.of(PackageFetched)]
 
 
+@pytest.mark.slow
 def test_how_long_a_package_takes_hardly_depends_on_how_many_want_it():
     few, many = spreading(12), spreading(60)
     for cell in (few, many):
@@ -109,6 +110,7 @@ def test_a_tubo_that_is_started_anew_fetches_only_what_is_missing():
     assert fetched.peers_bytes <= (40 - there) * 16 * 10**6
 
 
+@pytest.mark.slow
 def test_a_disk_that_fails_meanwhile_is_no_launch():
     cell = spreading(12)
     cell.run(34)

@@ -43,6 +43,7 @@ def path(draws: np.random.Generator) -> tuple[int, ...]:
     return (source, *between, CARDS + target)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crowd", [25, 60, 200])
 @pytest.mark.parametrize("alike", [True, False])
 def test_the_region_of_an_event_gives_the_rates_of_a_whole_solve(crowd: int, alike: bool):

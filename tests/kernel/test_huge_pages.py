@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.kernel.huge_pages import heap_ranges, use_huge_pages
 
 MAPS = """\
@@ -19,6 +21,7 @@ def test_files_stacks_and_small_shared_or_reserved_ranges_are_left_alone():
     assert heap_ranges(MAPS) == [(0x01000000, 4 << 20), (0x7F0000200000, 8 << 20)]
 
 
+@pytest.mark.slow
 def test_objects_are_the_same_afterwards():
     numbers = [[number] for number in range(100_000)]
     use_huge_pages()

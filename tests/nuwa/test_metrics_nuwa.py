@@ -16,6 +16,7 @@ from feitian_sim.scenario import build, load
 Table = Mapping[str, list[Any]]
 
 
+@pytest.mark.slow
 def test_writes_that_end_with_the_majority_pause_until_the_end() -> None:
     loaded = load(Path(__file__).with_name("majority-lost.yaml"))
     ran = build(loaded).run()

@@ -55,6 +55,7 @@ def refusal(text: str) -> str:
     return str(caught.value)
 
 
+@pytest.mark.slow
 def test_p6_machines_join_and_leave_as_the_scenario_says() -> None:
     ran = build(growth()).run()
     assert ran.metrics["pangu.servers_joined_count"] == 4

@@ -52,6 +52,7 @@ COUNTS = (
 TIMES = ("recovery_s.mean", "recovery_s.p50", "recovery_s.p95", "recovery_s.max")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("pangu", "more"),
     [
@@ -72,6 +73,7 @@ def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more):
         assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=0.03), name
 
 
+@pytest.mark.slow
 def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
     repair = {"per_server": 1, "per_cluster": 1000, "source": "same-rack", "target": "same-rack"}
     cluster = {"racks": 25, "machines_per_rack": 8, "machine": {"disks": 1}}
@@ -83,6 +85,7 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
     assert batched["pangu.recovery_s.max"] == pytest.approx(explicit["pangu.recovery_s.max"], rel=0.03)
 
 
+@pytest.mark.slow
 def test_where_links_limit_repair_the_times_differ_by_the_five_percent_that_are_documented():
     cluster = {**HUNDRED, "network": {"kind": "tree", "uplink": "1Gbit/s"}}
     explicit, batched = (ran.metrics for ran in both({}, cluster=cluster, faults=[LOSS]))
@@ -90,6 +93,7 @@ def test_where_links_limit_repair_the_times_differ_by_the_five_percent_that_are_
         assert batched[f"pangu.{name}"] == pytest.approx(explicit[f"pangu.{name}"], rel=0.05), name
 
 
+@pytest.mark.slow
 def test_both_models_meet_the_same_failures_and_find_the_same_damage():
     crashes = {"kind": "machine-crash", "rate": "0.2/day", "duration": "5m", "target": {"machine": "*/m9", "mode": "all"}}
     errors = {"kind": "disk-sector-error", "at": "1h", "target": {"disk": "*/m8/d0", "mode": "all"}}
@@ -101,6 +105,7 @@ def test_both_models_meet_the_same_failures_and_find_the_same_damage():
         assert one["time_s"] == pytest.approx(other["time_s"], abs=1)
 
 
+@pytest.mark.slow
 def test_a_drain_moves_the_same_replicas_in_the_same_time():
     leave = {"kind": "machine-decommission", "at": "1m", "target": {"machine": ["r4/m5", "r4/m6"]}}
     explicit, batched = (ran.metrics for ran in both({"drain": {"per_cluster": 20}}, operations=[leave]))
@@ -167,6 +172,7 @@ def test_two_silent_servers_make_a_chunk_unavailable_that_has_lost_its_third_cop
     assert outcome.lost_chunks == 0
 
 
+@pytest.mark.slow
 def test_the_groups_of_a_disk_come_in_the_same_order_however_they_came_there():
     table = BatchedRuns(loaded({})).layout.table
     groups = table.on_disk(0)
@@ -204,6 +210,7 @@ def test_lazy_repair_restores_only_chunks_with_two_losses_and_all_of_their_copie
     assert sorted(missing.tolist()) == [1] * on_both + [2] * on_both
 
 
+@pytest.mark.slow
 def test_scrubbing_finds_sector_errors_before_they_lose_data():
     errors = {"kind": "disk-sector-error", "rate": "2/day", "target": ALL}
     disks = {"kind": "disk-fail", "every": "10d", "replace_after": "1h", "target": {**ALL, "mode": "one"}}
@@ -231,6 +238,7 @@ CHANGES = [
 ]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "pangu",
     [{}, {"redundancy": "rs-3-2", "repair": {"delay": "30m"}}, {"redundancy": "lrc-4-2-1", "placement": "random"}],
@@ -290,6 +298,7 @@ def test_a_server_that_is_cut_off_is_not_taken_for_the_late_detection_of_an_old_
     assert "pangu.detection_s.max" not in metrics
 
 
+@pytest.mark.slow
 def test_repairs_that_cannot_end_are_told_as_open():
     fault = {"kind": "machine-loss", "at": "1m", "target": {"machine": "r2/m0"}}
     cluster = {"racks": 3, "machines_per_rack": 1}
@@ -311,6 +320,7 @@ def test_the_rebalancer_fills_added_machines():
 # Policies
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", POLICIES)
 def test_a_policy_says_of_many_rows_what_it_says_of_each(name, sim):
     view = ClusterView([f"s{one}" for one in range(24)], np.arange(24) // 3, np.arange(24) // 6, [10**12] * 24)
@@ -379,6 +389,7 @@ def test_millions_of_recovery_times_keep_their_statistics():
     assert STATISTICS["count"](found) == 100_000_300
 
 
+@pytest.mark.slow
 def test_the_estimate_counts_the_repairs_of_a_batched_run():
     crashes = {
         "kind": "machine-crash",

@@ -38,6 +38,7 @@ def test_p11_a_reader_gets_right_bytes_and_the_damage_is_repaired(how, copies):
     assert not bench.table("pangu.wrong_bytes")
 
 
+@pytest.mark.slow
 def test_p11_the_last_good_copy_is_what_repair_reads():
     bench = CellBench()
     client = bench.client()
@@ -66,6 +67,7 @@ def test_without_scrubbing_or_reading_damage_stays_hidden():
     assert not bench.table("pangu.corruption_found")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("minutes", "repaired"), [(0, 0), (20, 1)])
 def test_a_corrupt_replica_whose_master_died_before_the_repair_is_repaired_all_the_same(minutes: float, repaired: int):
     """Only the master that found it knows which it was, so that nothing reports the repair."""

@@ -158,6 +158,7 @@ def test_a_deleted_file_gives_its_space_back():
     assert sum(keeper.used_bytes for keeper in bench.cell.keepers.values()) == 0
 
 
+@pytest.mark.slow
 def test_a_full_cluster_refuses_writes_and_loses_nothing():
     bench = CellBench(
         racks=3,

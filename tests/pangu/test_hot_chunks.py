@@ -51,6 +51,7 @@ def _bytes_per_s(ended: list[tuple[int, int]], first_s: float, last_s: float) ->
     return sum(got for at, got in ended if first_s * SECOND < at <= last_s * SECOND) / (last_s - first_s)
 
 
+@pytest.mark.slow
 def test_n_readers_of_one_replica_have_its_disk_and_of_r_copies_r_disks() -> None:
     """The closed form: n readers at once take n * size / (r * disk); with one replica r is 1, relieved 1 + copies."""
     disk = 150e6

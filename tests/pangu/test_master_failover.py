@@ -33,6 +33,7 @@ faults:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("master", ["r0/m0", "r1/m0", "r2/m0"])
 @pytest.mark.parametrize("kind", ["machine-crash", "process-kill"])
 def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_seconds(master: str, kind: str) -> None:
@@ -46,6 +47,7 @@ def test_p7_killing_any_of_three_masters_loses_nothing_and_pauses_less_than_ten_
     assert len(ready["time_s"]) == (2 if master == "r0/m0" else 1)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 def test_p7_a_master_that_is_cut_off_acknowledges_nothing_once_it_may_have_been_replaced(seed: int) -> None:
     fault = "{kind: network-partition, at: 15s, duration: 30s, split: one, target: {leader: pangu.master}}"

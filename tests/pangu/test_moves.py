@@ -50,6 +50,7 @@ def grow(bench: CellBench, until_s: float = 3600) -> None:
     bench.cell.truth.sample()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("rebalance", "spread", "factor"),
     [
@@ -97,6 +98,7 @@ def test_p6_lazy_fills_the_new_servers_with_what_is_written():
     assert placed <= {bench.machines.machine(name).index for name in NEW}
 
 
+@pytest.mark.slow
 def test_p6_balancing_keeps_its_bandwidth_and_slots():
     bench = half_full(rebalance={"kind": "greedy", "bandwidth": "20MB/s", "per_server": 2, "per_cluster": 7})
     grow(bench, until_s=1800)
@@ -178,6 +180,7 @@ def test_p6_a_decommissioned_machine_is_switched_off_when_its_last_chunk_is_whol
     assert not bench.table("hardware.machine_crashed")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("crash_s", [61.0, 62.5, 65.0, 70.0])
 @pytest.mark.parametrize("who", ["r3/m0", "r1/m1", "r0/m0"])
 def test_p6_decommissioning_under_load_loses_nothing_when_a_machine_crashes_in_the_middle(crash_s: float, who: str):
@@ -346,6 +349,7 @@ def test_p6_a_machine_that_is_added_again_before_it_is_switched_off_stays():
     assert bench.machines.machine("r1/m1").used_bytes > 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kill_s", [100, 121, 133, 134, 135])
 def test_p6_a_master_that_dies_in_the_middle_of_moves_leaves_every_chunk_whole_and_in_its_place(kill_s: int):
     """Of four replicas known to the next master, it keeps three that obey the rule, whoever registers first."""
@@ -423,6 +427,7 @@ def test_p6_a_machine_is_switched_off_though_the_master_that_had_emptied_it_died
     assert not bench.machines.machine("r1/m1").up
 
 
+@pytest.mark.slow
 def test_p6_the_same_growth_twice_is_the_same_digest():
     def digest() -> str:
         bench = half_full(rebalance="two-choices")

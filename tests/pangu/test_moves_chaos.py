@@ -60,6 +60,7 @@ def stormy(seed: int, kind: str) -> CellBench:
     return bench
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", REBALANCERS)
 def test_p6_nothing_is_lost_and_the_books_are_the_disks(kind: str):
     bench = stormy(list(REBALANCERS).index(kind) + 1, kind)

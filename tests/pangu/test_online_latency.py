@@ -136,6 +136,7 @@ def served_s(scenario: Scenario, *, classes: bool) -> dict[str, Floats]:
     return {"append": slowest + call_s, "block_read": np.array(took["read"]) + call_s}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("classes", [True, False])
 def test_the_scenario_names_the_numbers_of_the_queueing_model(classes: bool, scenarios: Path) -> None:
     scenario = load(scenarios / "pangu" / "online-beside-repair.yaml").scenario

@@ -20,6 +20,7 @@ def stream(name: str = "x") -> Stream:
     return Simulation(seed=5).stream(name)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 def test_every_policy_keeps_the_contract(kind: str):
     check_placement_policy(placement_from(kind))

@@ -19,6 +19,7 @@ from feitian_sim.scenario import load
 from feitian_sim.scenario.wiring import build
 
 
+@pytest.mark.slow
 def test_p1_a_large_dataset_is_placed_in_one_step_and_held_in_arrays():
     """A fifteenth of the 10^7 chunks that are the aim, on 200 servers; the whole of it is a benchmark."""
     sim = Simulation(seed=1)

@@ -60,6 +60,7 @@ def test_a_dataset_takes_the_space_of_its_code_and_a_short_stripe_has_all_pariti
     assert not bench.table("pangu.wrong_bytes")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("code", "racks"), [("rs-6-3", 9), ("lrc-12-2-2", 17)])
 def test_a_repair_reads_k_pieces_or_the_local_group_at_the_rate_of_repairs(code: str, racks: int):
     bench = coded(code, chunks=240, racks=racks)
@@ -325,6 +326,7 @@ def test_every_policy_places_replicas_and_stripes_side_by_side(kind: str):
     assert_whole(bench, racks_differ=kind not in ("random", "hdfs", "cell"))
 
 
+@pytest.mark.slow
 def test_the_metrics_of_a_coded_run_add_up(tmp_path):
     file = tmp_path / "coded.yaml"
     file.write_text(

@@ -38,6 +38,7 @@ def ran(kind: str, placement: str = "random", bundle: str = "none", run: int = 0
     return done, sum({names[server] for server in row} <= struck for row in rows)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("placement", ["random", "rack-spread", "copyset"])
 @pytest.mark.parametrize("bundle", ["none", "rack-pair"])
 def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(placement: str, bundle: str):

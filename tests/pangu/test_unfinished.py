@@ -69,6 +69,7 @@ expect:
 """
 
 
+@pytest.mark.slow
 def test_an_outage_that_lasts_to_the_end_is_a_pause():
     for fault in ("machine-crash, at: 1m, duration: 10h", "process-kill, at: 1m, restart_after: 10h"):
         done, held = ran(OUTAGE.replace("FAULT", fault))

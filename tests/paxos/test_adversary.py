@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import pytest
 from adversary import trials
 
 
+@pytest.mark.slow
 def test_members_agree_under_everything_that_the_adversary_does() -> None:
     reached = trials(range(150))
     # A test that never got where it hurts proves nothing.

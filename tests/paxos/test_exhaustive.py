@@ -13,6 +13,7 @@ from planted import HUNTED
 from feitian_sim.paxos.messages import Fetch, Heartbeat, Learn
 
 
+@pytest.mark.slow
 def test_two_proposals_and_a_crash_are_agreed_on_in_every_behaviour() -> None:
     search = Search(elections=0, crashes=1, proposals=("a", "b"), lost=(Fetch, Heartbeat, Learn))
     search.run(100_000)

@@ -7,6 +7,7 @@ from adversary import trials
 from planted import HUNTED, PLAYED
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("bug", HUNTED)
 def test_the_adversary_finds_a_planted_bug(bug: str, monkeypatch: pytest.MonkeyPatch) -> None:
     plant, seeds = HUNTED[bug]

@@ -113,6 +113,7 @@ def test_the_next_command_tells_what_was_chosen_and_after_the_last_a_heartbeat()
     assert heartbeats.told == before + 4
 
 
+@pytest.mark.slow
 def test_a_process_that_has_died_leaves_nothing_in_memory() -> None:
     bench = Bench()
     dead = [ref(bench.states[3])]

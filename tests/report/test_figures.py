@@ -38,10 +38,12 @@ OF_OTHERS = (
 OF_PANGU = [name for name in FIGURES if name not in OF_OTHERS]
 
 
+@pytest.mark.slow
 def test_a_full_run_shows_every_figure(drawings: dict[str, Drawing]) -> None:
     assert list(drawings) == OF_PANGU
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("image_format", FORMATS)
 def test_the_same_results_give_the_same_bytes(one_run: Path, image_format: str) -> None:
     first, second = (Plots(one_run).throughput().image(image_format) for _ in range(2))
@@ -54,6 +56,7 @@ def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
     assert b"CreationDate" not in pdf
 
 
+@pytest.mark.slow
 def test_fonts_are_embedded_as_truetype(drawings: dict[str, Drawing]) -> None:
     pdf = drawings["redundancy"].image("pdf")
     assert b"/FontFile2" in pdf
@@ -61,6 +64,7 @@ def test_fonts_are_embedded_as_truetype(drawings: dict[str, Drawing]) -> None:
     assert b"<text" not in drawings["redundancy"].image("svg")
 
 
+@pytest.mark.slow
 def test_every_figure_is_written_with_its_data(one_run: Path) -> None:
     paths = render(one_run, formats=("svg",))
     assert sorted(path.name for path in paths) == sorted(f"{name}.{end}" for name in OF_PANGU for end in ("svg", "csv"))
@@ -104,11 +108,13 @@ def assert_nothing_sticks_out(drawing: Drawing) -> None:
     assert box.y1 <= height_in + 0.01, drawing.name
 
 
+@pytest.mark.slow
 def test_nothing_sticks_out_of_a_printed_column(drawings: dict[str, Drawing]) -> None:
     for drawing in drawings.values():
         assert_nothing_sticks_out(drawing)
 
 
+@pytest.mark.slow
 def test_legends_do_not_cover_data(drawings: dict[str, Drawing]) -> None:
     for drawing in drawings.values():
         drawing.image("png")

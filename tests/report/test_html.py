@@ -60,6 +60,7 @@ def read(text: str) -> Reader:
     return reader
 
 
+@pytest.mark.slow
 def test_the_page_names_no_other_place(text: str, read: Reader) -> None:
     assert "http" not in text
     assert "url(" not in re.sub(r"url\(#[^)]+\)", "", text)
@@ -121,6 +122,7 @@ def test_figures_that_are_missing_are_named_with_the_reason(quiet_run: Path) -> 
     assert "repair (nothing was repaired)" in page(evidence, gallery(evidence))
 
 
+@pytest.mark.slow
 def test_the_page_twice_is_the_same_bytes(one_run: Path, text: str) -> None:
     evidence = Evidence(one_run)
     assert page(evidence, gallery(evidence)) == text

@@ -46,6 +46,7 @@ def rows(drawing: Drawing, panel: str) -> dict[str, list[tuple[float, float]]]:
     return found
 
 
+@pytest.mark.slow
 def test_every_figure_of_jobs_is_drawn_and_none_without_data(drawings: dict[str, Drawing], tmp_path: Path) -> None:
     """With facts each is drawn; without facts each says what it lacks."""
     assert tuple(drawings) == NAMES
@@ -58,6 +59,7 @@ def test_every_figure_of_jobs_is_drawn_and_none_without_data(drawings: dict[str,
         assert "there is no fuxi." in drawn.reason
 
 
+@pytest.mark.slow
 def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str, Drawing]) -> None:
     """All ink lies on the column, and legends lie beside the axes."""
     for drawing in drawings.values():
@@ -130,6 +132,7 @@ def test_requests_to_a_service_and_its_partitions_are_what_the_facts_say(drawing
     assert np.mean(medians) == pytest.approx(0.01 * np.log(2), rel=0.2)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ["tables", "objects"])
 def test_operations_of_clients_are_what_the_facts_say(evidence: Evidence, name: str) -> None:
     """Every operation is counted once, by its kind or as an error; the latency is of those that succeeded."""

@@ -92,6 +92,7 @@ def alarms(platform: Platform) -> list[tuple[str, str]]:
     return list(zip(fired["rule"], fired["subject"], strict=True)) if fired else []
 
 
+@pytest.mark.slow
 def test_a_platform_comes_up_on_bare_machines() -> None:
     """Clients look for it from the beginning. Then files and objects are written and read, a job runs, and monitoring
     tells of what fails, but not of what is yet to be installed."""
@@ -112,6 +113,7 @@ def test_a_platform_comes_up_on_bare_machines() -> None:
     assert alarms(platform) == [("process-down", "pangu.chunkserver@r1/m3")]
 
 
+@pytest.mark.slow
 def test_bare_machines_join_a_platform_that_runs() -> None:
     """Also those of a server of Nuwa and of a master of Pangu: these take part in their groups from their first start."""
     names = ("r0/m1", "r1/m0", "r2/m3")

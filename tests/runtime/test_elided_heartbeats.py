@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.wiring import PanguCell
@@ -43,6 +45,7 @@ def test_a_change_of_one_machine_leaves_nothing_for_a_review_of_all(scenarios: P
     assert max(elided) > len(machines)
 
 
+@pytest.mark.slow
 def test_elided_heartbeats_keep_as_many_connections_as_explicit_ones(scenarios: Path):
     """Also after a machine has been down for a while."""
 

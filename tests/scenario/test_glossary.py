@@ -29,6 +29,7 @@ def all_keys() -> Iterator[Explanation]:
             todo += [f"{found.key}.{name}" for name, _ in found.inside]
 
 
+@pytest.mark.slow
 def test_every_key_is_explained_in_words() -> None:
     found = list(all_keys())
     assert len(found) > 1000
@@ -36,6 +37,7 @@ def test_every_key_is_explained_in_words() -> None:
     assert [one.key for one in found if len(dict(one.inside)) < len(one.inside)] == []
 
 
+@pytest.mark.slow
 def test_every_fact_policy_fault_load_and_metric_is_explained_in_words() -> None:
     ids = [name for table in CHOICES.values() for name in table]
     for name in (*fact_kinds(), *ids, *keys("faults"), *keys("load"), *library().ids()):

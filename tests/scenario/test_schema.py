@@ -19,6 +19,7 @@ GOOD = Path(__file__).with_name("good.yaml").read_text(encoding="utf-8")
 FULL = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 
 
+@pytest.mark.slow
 def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
     schema = scenario_schema()
     jsonschema.Draft7Validator.check_schema(schema)
@@ -29,15 +30,18 @@ def test_the_schema_is_draft_7_and_accepts_good_scenarios() -> None:
     assert "discriminator" not in str(schema)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("piece", [("seed: 1", "sede: 1"), ("racks: 4", "racks: x"), ("kind: tree", "kind: tre")])
 def test_the_schema_rejects_broken_scenarios(piece: tuple[str, str]) -> None:
     validator = jsonschema.Draft7Validator(scenario_schema())
     assert list(validator.iter_errors(parse(GOOD.replace(*piece), "s")[0].data))
 
 
-SHIPPED = sorted((Path(__file__).parents[2] / "scenarios").rglob("*.yaml"))
+_ROOT = Path(__file__).parents[2]
+SHIPPED = sorted([*_ROOT.glob("scenarios/**/*.yaml"), *_ROOT.glob("tests/regressions/*.yaml")])
 
 
+@pytest.mark.slow
 def test_the_schema_accepts_every_shipped_scenario() -> None:
     """Also short forms, which no field of a model says."""
     validator = jsonschema.Draft7Validator(scenario_schema())
@@ -49,6 +53,7 @@ def test_the_schema_accepts_every_shipped_scenario() -> None:
         assert [f"{path}: {error.json_path}" for error in validator.iter_errors(found)] == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("job", "accepted"),
     [

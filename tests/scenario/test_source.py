@@ -62,6 +62,7 @@ def test_keys_beginning_with_x_are_places_for_anchors(tmp_path: Path) -> None:
     assert source.data == {"a": {"disks": 12}}
 
 
+@pytest.mark.slow
 def test_an_alias_bomb_is_refused(tmp_path: Path) -> None:
     lines = ["x-a: &a [1, 1, 1, 1, 1, 1, 1, 1, 1, 1]"]
     for old, new in zip("abcdefgh", "bcdefghi", strict=True):

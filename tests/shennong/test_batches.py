@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from feitian_sim.scenario.load import load_text
 from feitian_sim.scenario.wiring import build
 
@@ -40,6 +42,7 @@ def _run(batched: bool) -> tuple[list[tuple[float, str, str]], int]:
     return alarms, platform.sim.event_count
 
 
+@pytest.mark.slow
 def test_s2_batched_samples_raise_the_same_alarms_as_single_ones() -> None:
     single, events = _run(batched=False)
     batched, fewer = _run(batched=True)

@@ -48,6 +48,7 @@ load:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("proxies", [True, False])
 @pytest.mark.parametrize("racks", [2, 6])
 def test_connections_that_are_counted_are_those_that_are_simulated(proxies: bool, racks: int) -> None:
@@ -59,6 +60,7 @@ def test_connections_that_are_counted_are_those_that_are_simulated(proxies: bool
     assert not rows(counted, "kuafu.call")
 
 
+@pytest.mark.slow
 def test_with_proxies_a_machine_has_no_more_connections_than_there_are_other_machines() -> None:
     most = platform(CHATTER, "5s").run().metrics["kuafu.machine_connections_max_count"]
     direct = platform("kuafu: {proxies: false}\n" + CHATTER, "5s").run().metrics["kuafu.machine_connections_max_count"]
@@ -120,6 +122,7 @@ load:
 """
 
 
+@pytest.mark.slow
 def test_the_account_of_a_load_adds_up() -> None:
     ran = platform(MIX).run()
     (account,) = rows(ran, "nuwa.account")
@@ -130,6 +133,7 @@ def test_the_account_of_a_load_adds_up() -> None:
     assert account["begun"] - account["succeeded"] < 10
 
 
+@pytest.mark.slow
 def test_an_acknowledged_write_that_is_gone_is_noticed() -> None:
     running = platform(MIX)
     nuwa = running.cell(NuwaCell)
@@ -147,6 +151,7 @@ def test_an_acknowledged_write_that_is_gone_is_noticed() -> None:
     assert running.run().metrics["nuwa.acknowledged_lost_count"] == 2
 
 
+@pytest.mark.slow
 def test_what_only_the_dead_had_applied_is_not_lost() -> None:
     """The leader of two dies: the other has everything in its log and may not say so without a quorum."""
     faults = "faults: [{kind: machine-crash, at: 8s, target: {leader: nuwa.server}}]\n"
@@ -155,6 +160,7 @@ def test_what_only_the_dead_had_applied_is_not_lost() -> None:
         assert ran.metrics["nuwa.acknowledged_lost_count"] == 0
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(3))
 @pytest.mark.parametrize(("killed", "stops"), [(2, False), (3, True)])
 def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed: int, stops: bool, seed: int) -> None:
@@ -169,6 +175,7 @@ def test_two_of_five_cost_nothing_and_three_stop_writes_and_lose_nothing(killed:
         assert ran.metrics["nuwa.write_pause_s"] < 2
 
 
+@pytest.mark.slow
 def test_the_leader_of_a_role_is_struck_whoever_it_is() -> None:
     faults = "faults: [{kind: process-kill, every: 5s, restart_after: 2s, target: {leader: nuwa.server}}]\n"
     ran = platform(MIX + faults, "22s", racks=5).run()
@@ -309,6 +316,7 @@ def test_bad_loads_are_refused_with_their_place(body: str, words: str) -> None:
         load_text(HEAD.format(duration="10s", racks=2) + body)
 
 
+@pytest.mark.slow
 def test_shares_of_a_mix_are_those_of_its_weights() -> None:
     ran = platform(MIX, "60s").run()
     ops = [row["op"] for row in rows(ran, "nuwa.operation") if row["owner"].startswith("mix-")]

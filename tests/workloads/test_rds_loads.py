@@ -33,6 +33,7 @@ def oltp(bench: RdsBench, **config: Any) -> OltpClients:
     return load
 
 
+@pytest.mark.slow
 def test_tpcc_gives_12_86_new_orders_a_minute_and_warehouse():
     """Ten terminals a warehouse that key in and think. Published: zedware.github.io; exact with no time for service."""
     bench = RdsBench(dataset={"kind": "tpcc", "warehouses": 4}, standby=False)

@@ -171,6 +171,7 @@ def test_going_on_drops_bad_rows_and_counts_them(tmp_path: Path) -> None:
     assert reading.account.kept == 2
 
 
+@pytest.mark.slow
 def test_a_cut_gzip_file_is_refused_or_read_as_far_as_it_goes(tmp_path: Path) -> None:
     """A download that broke off does not pass for a whole file."""
     rows = "".join(f"{n},j_{n},M1,{n * 7919 % 1000},100,0.2,1\n" for n in range(20_000))
@@ -317,6 +318,7 @@ def published(data_dir: Path, kind: str, *names: str) -> tuple[TraceReading, Any
     return reading, stats
 
 
+@pytest.mark.slow
 @pytest.mark.data
 def test_the_hour_of_2018_has_the_published_counts(data_dir: Path) -> None:
     """Every row is kept; jobs, tasks, instances, edges, depth and work are those of STATS.json."""
@@ -332,6 +334,7 @@ def test_the_hour_of_2018_has_the_published_counts(data_dir: Path) -> None:
     assert per_job[-1] == known["tasks_per_job"]["max"]
 
 
+@pytest.mark.slow
 @pytest.mark.data
 def test_the_sample_of_2018_has_the_published_counts(data_dir: Path) -> None:
     """Rows by status, blank plans, cut names and ends before starts are those of STATS.json; no circle is left."""
@@ -345,6 +348,7 @@ def test_the_sample_of_2018_has_the_published_counts(data_dir: Path) -> None:
     assert account.noted["name cut at 50 characters: its last parent is not used"] > 0
 
 
+@pytest.mark.slow
 @pytest.mark.data
 def test_the_trace_of_2017_has_the_published_counts(data_dir: Path) -> None:
     """Jobs, rows and rows by status are those of STATS.json."""
@@ -394,6 +398,7 @@ def test_tpch_has_the_published_counts(data_dir: Path) -> None:
     assert max(len(job.tasks) for job in reading.jobs) == known["max_stages"]
 
 
+@pytest.mark.slow
 @pytest.mark.data
 def test_swf_has_the_published_counts(data_dir: Path) -> None:
     """Jobs, processors and run times are those of STATS.json."""

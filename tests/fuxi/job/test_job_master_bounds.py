@@ -42,6 +42,7 @@ def test_lower_bounds_and_list_scheduling_hold() -> None:
         assert world.now_ns <= work / 4 + sum(longest) + overhead
 
 
+@pytest.mark.slow
 def test_a_hundred_thousand_instances_cost_little_processor_time() -> None:
     """Decisions per instance do not grow with the task: ten times the instances take about ten times the time."""
     clock = process_time

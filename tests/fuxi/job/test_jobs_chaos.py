@@ -48,6 +48,7 @@ def _plan(name: str, number: int, *, stream: bool) -> JobPlan:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", [1, 14, 18, 25, 33, 41])
 def test_jobs_end_right_whatever_dies_meanwhile(seed: int) -> None:
     """JobMasters, machines, Tubos, worker runtimes and FuxiMasters die at drawn times; every instance commits once."""

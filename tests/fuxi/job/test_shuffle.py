@@ -75,6 +75,7 @@ def _stage(
     return ends, datacenter.network.traffic(), shuffles.transfers + shuffles.bundles, work
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("skew", [False, True])
 def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(skew: bool) -> None:
     """Same bytes on the racks' links, and the same energy; the last consumer ends within 10 %, the mean within 15 %; far
@@ -92,6 +93,7 @@ def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(skew: b
     assert fewer <= 50
 
 
+@pytest.mark.slow
 def test_bundles_of_consumers_that_sort_move_the_disks_heads_as_often_as_their_transfers() -> None:
     """100 consumers take 1 MiB of 400 outputs in parts of 100 kB: with two moves of 12.7 ms for each, the heads of 400
     disks are busy for 27 s."""

@@ -61,6 +61,7 @@ def _rebuilt(old, twins, rng):
     return new
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("groups", list(GROUPS))
 @pytest.mark.parametrize("fairness", list(FAIRNESS))
 def test_adopted_and_registered_books_are_the_same(fairness, groups):

@@ -32,6 +32,7 @@ class Asker:
         self.longest_ns = max(self.longest_ns, self._bench.sim.now - since_ns)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("instances", [4, 1])
 @pytest.mark.parametrize("of_master", [False, True])
 def test_a_service_answers_while_its_machine_is_drained(instances: int, of_master: bool) -> None:
@@ -54,6 +55,7 @@ def test_a_service_answers_while_its_machine_is_drained(instances: int, of_maste
     assert drained["time_s"] - drained["start_s"] < 1
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_ms", [0.5, 2, 10, 60, 90])
 def test_the_next_fuxi_master_goes_on_with_a_drain(after_ms: float) -> None:
     bench = ServiceBench()

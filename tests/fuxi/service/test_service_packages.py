@@ -142,6 +142,7 @@ def _rows(ran: Ran, kind: str) -> list[dict[str, Any]]:
 MASTERS_DIE = "{kind: process-kill, at: 8s, restart_after: 1s, target: {role: fuxi.jobmaster, mode: all}}"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("masters_die", ["", MASTERS_DIE])
 def test_a_service_whose_package_nobody_has_put_fails_and_all_that_waits_for_it_ends(masters_die: str) -> None:
     """Whichever life of its master finds that out; requests fail by their deadlines, and no machine is blamed."""

@@ -53,6 +53,7 @@ def _cut_off(bench: ServiceBench, machine: str) -> int:
     return bench.datacenter.network.partition([[cut], others])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seconds", [5, 17, 25, 60])
 def test_a_machine_that_is_cut_off_stops_serving_before_another_begins(seconds: int) -> None:
     """By its own clock; and what comes back has nothing, and is used or stopped."""
@@ -109,6 +110,7 @@ def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_
     assert bench.owners.whole()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("after_ms", [0, 1, 10, 60, 80, 300])
 def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_nothing(after_ms: int) -> None:
     """Wherever it dies, its successor finds one owner for every partition, and workers run on."""
@@ -166,6 +168,7 @@ def test_a_later_service_master_waits_only_so_long_for_a_machine_that_is_silent(
     assert started[1] - started[0] == pytest.approx(10 - 4)
 
 
+@pytest.mark.slow
 def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     """Every key has one owner all the time, and what was one worker's is shared at the end."""
     hot = {"split_above": "300/s", "move_above": "450/s"}
@@ -205,6 +208,7 @@ def _partitions(bench: ServiceBench) -> set[str]:
     return {f"{partition}/" for partition, _ in bench.owners.served}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("killed", [False, True])
 def test_f5_what_was_split_is_merged_again_when_it_is_cold_and_leaves_no_folder(killed: bool) -> None:
     """Also when the ServiceMaster dies before it has deleted the folders; every write is found by each next owner."""
@@ -244,6 +248,7 @@ def test_a_worker_whose_log_was_taken_over_gives_the_partition_up() -> None:
     assert bench.done == {True: 2000, False: 0}
 
 
+@pytest.mark.slow
 def test_partitions_are_served_again_when_pangu_is_back() -> None:
     """What cannot be written is not acknowledged; nothing that was acknowledged is gone."""
     bench = ServiceBench(pangu={"client": {"operation_deadline": "5s"}})

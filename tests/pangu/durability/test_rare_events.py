@@ -73,6 +73,7 @@ def test_the_chain_is_the_textbook_formula():
     assert found == pytest.approx([parallel, serial])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("order", ["parallel", "serial"])
 @pytest.mark.parametrize("scheme", ["replicas-2", "replicas-3", "rs-8-4"])
 def test_both_methods_give_the_markov_chain(scheme: str, order: str):
@@ -92,6 +93,7 @@ def test_biasing_holds_where_failures_are_not_rare_and_counting_refuses():
         counted_losses(table, sources, waits, SPAN, 0.01, stream())
 
 
+@pytest.mark.slow
 def test_a_local_code_is_lost_by_its_fatal_sets_alone():
     table, sources = table_of("lrc-12-2-2", 16, 1), [each_disk(16, 0.02)]
     # 252 of the sets of four are fatal; any of the four may be the last.
@@ -138,6 +140,7 @@ def test_an_outage_of_the_last_copy_delays_the_repair():
     assert "outages" in counted_losses(table, sources, waits, SPAN, 0.01, stream())[1]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("scheme", "taken", "members_of"), [("replicas-3", 5, 1), ("lrc-4-2-1", 4, 1), ("rs-4-2", 2, 2), ("replicas-2", 1, 4)]
 )

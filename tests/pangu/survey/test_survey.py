@@ -116,6 +116,7 @@ def test_random_placement_against_its_closed_forms(servers: int, failures: int, 
     assert found.any_loss_ratio == pytest.approx(exact, rel=0.03)
 
 
+@pytest.mark.slow
 def test_both_ways_to_look_for_lost_sets_agree():
     from feitian_sim.pangu.survey import bursts
 

@@ -90,6 +90,7 @@ def test_a_rollout_begun_on_the_page_and_ended_on_the_command_line(source: Sourc
         expect(page.locator("#origin")).to_contain_text(digest[:12])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("answers", [("go", "go"), ("go", "rollback"), ("pause", "go"), ("go", "go", "rollback")])
 def test_the_page_alone_gives_the_digest_of_the_command_line(source: Source, answers: tuple[Any, ...]):
     client, alone = client_of(source), Source(source.file, output=source.output / "alone")

@@ -13,6 +13,7 @@ def test_the_spread_is_close_to_the_best_possible(nodes: int) -> None:
     assert 1.0 <= bench.spread_s() / bench.bound_s <= 1.2
 
 
+@pytest.mark.slow
 def test_machines_of_a_rack_hand_it_to_each_other_where_the_uplink_is_narrow() -> None:
     narrow = {"nodes": 59, "per_rack": 20, "oversubscription": 5.0}
     careless, careful = Bench(**narrow, spares_uplinks=False), Bench(**narrow)

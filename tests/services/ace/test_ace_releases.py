@@ -69,6 +69,7 @@ def test_a_bad_version_is_taken_back(version, why):
     assert errors.total() - errors[""] < (1 if "healthy" in version else 100)
 
 
+@pytest.mark.slow
 def test_back_again_by_hand_also_in_the_middle_of_a_release():
     bench = released({}, releases=[{"at": "15s", "version": "1.1"}, {"at": "25s", "version": "1.0"}])
     assert [fact["outcome"] for fact in bench.facts("ace.release_ended")] == ["replaced", "done"]

@@ -101,6 +101,7 @@ def test_a_row_on_which_a_query_fails_fails_it_with_the_reason(folder: Path) -> 
         bench.run("SELECT sum(amount * 9223372036854775807) FROM sales")
 
 
+@pytest.mark.slow
 def test_on_a_table_with_statistics_alone_queries_run_by_size(folder: Path) -> None:
     table = {"name": "big", "columns": "id BIGINT, text STRING", "rows": 5_000_000, "files": 4}
     bench = OdpsBench(folder, tables=[table], split="64MiB")

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as some
 
@@ -30,6 +31,7 @@ def _two_keys(types: list[str]) -> Any:
     return some.tuples(values, values)
 
 
+@pytest.mark.slow
 @given(_SCHEMAS.flatmap(_two_keys))
 def test_keys_sort_as_their_columns(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """Python compares tuples column by column, text by code points and bytes by their values."""

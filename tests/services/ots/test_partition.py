@@ -451,6 +451,7 @@ def test_a_partition_is_loaded_in_about_a_second_after_a_crash():
     assert served.read(key_of(659)) == ({"a": Blob(b"659", 100_000)},)
 
 
+@pytest.mark.slow
 def test_a_scan_is_a_state_of_one_instant():
     """Rows that are written together are always seen together, also by scans that have to read files."""
     bench = TableBench(cache="0B")

@@ -274,6 +274,7 @@ def test_a_replica_shows_states_that_were_and_tells_its_lag():
     assert dict(read.results[0]) == dict(bench.do(client.transaction(lambda t: t.select_range("accounts")))[0])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_the_total_of_a_bank_is_constant_whatever_crashes(seed):
     """Transfers and reads while members crash, return, are paused and cut off at random times."""

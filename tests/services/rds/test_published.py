@@ -52,6 +52,7 @@ def test_commits_to_a_distant_standby_are_pipelined():
     assert committed_per_s(32, standby=True) == pytest.approx(392, rel=0.1)
 
 
+@pytest.mark.slow
 def test_a_fail_over_takes_the_rest_of_the_lease_and_little_else():
     """Patroni's arithmetic for a time to live of 30 s, renewed every 10 s: the lease ends 20 to 30 s after the crash.
 
@@ -101,6 +102,7 @@ def lagging(appliers: int) -> tuple[float, float, float]:
     return lag_s, applied / 8, bench.sim.now / SECOND - ended_s
 
 
+@pytest.mark.slow
 def test_a_replica_lags_by_what_it_has_not_applied_over_its_rate():
     written_per_s, lasted_s = 400, 8
     lag_s, applied_per_s, behind_s = lagging(1)
@@ -110,6 +112,7 @@ def test_a_replica_lags_by_what_it_has_not_applied_over_its_rate():
     assert lag_s == pytest.approx(backlog / written_per_s, rel=0.03)
 
 
+@pytest.mark.slow
 def test_four_appliers_apply_more_than_three_and_a_half_times_as_much_as_one():
     """Published: dev.mysql.com, MySQL 5.7."""
     one, four = lagging(1)[1], lagging(4)[1]

@@ -176,6 +176,7 @@ def test_stages_give_the_reference_engines_answer(text: str) -> None:
         check(text, TABLES, broadcast_bytes=1e9, instances=2)
 
 
+@pytest.mark.slow
 def test_random_queries_are_answered_as_by_one_engine() -> None:
     answered = 0
     for seed in range(40):
@@ -231,6 +232,7 @@ def test_only_needed_columns_are_read() -> None:
     assert stage.inputs == (TableInput("t", "t", ("a", "c")),)
 
 
+@pytest.mark.slow
 def test_plans_are_the_same_in_every_process() -> None:
     program = """
 import sys

@@ -26,6 +26,7 @@ def tpc_ds() -> tuple[list[str], dict[str, pa.Table]]:
 
 
 # Every third one, so that the tests stay quick; the others pass too.
+@pytest.mark.slow
 @pytest.mark.parametrize("number", [n for n in range(1, 100) if n not in EMPTY | SLOW][::3])
 def test_tpc_ds(number: int, tpc_ds: tuple[list[str], dict[str, pa.Table]]) -> None:
     texts, made = tpc_ds

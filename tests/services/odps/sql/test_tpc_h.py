@@ -55,6 +55,7 @@ def query(number: int) -> str:
     return [text for text in texts if text.strip()][2 * (number - 1)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("number", range(1, 23))
 def test_tpc_h(number: int, tpc_h: dict[str, pa.Table]) -> None:
     assert check(query(number), tpc_h, broadcast_bytes=30_000 if number % 2 else 0)
