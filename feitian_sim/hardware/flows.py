@@ -254,7 +254,7 @@ class FlowEngine:
         slot, flow.slot = flow.slot, -1
         del self._flows[slot]
         for shared in flow.shared:
-            shared.flows.pop(slot, None)
+            shared.leave(slot)
         if flow.owner is not None:
             flow.owner.forget_death(flow.owner_died)
         if self._moving.pop(slot, None) is None:
@@ -317,7 +317,7 @@ class FlowEngine:
                 shared = self.shared.get(link)
                 if shared is None:
                     shared = self.shared[link] = SharedLink(self, link, pieces[link], self._sharing)
-                shared.enter(flow.slot, traffic_class, now_ns)
+                shared.enter(flow.slot, traffic_class, flow.size_bytes, now_ns)
                 flow.shared.append(shared)
 
     def carried_by(self, flow: Flow) -> int:

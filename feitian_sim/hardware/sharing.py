@@ -20,8 +20,8 @@ the distance that its rate gives them. The bulk transfers stand still for the ti
 whole pieces. Where they do not use all of a disk or card, its free time is used up first.
 
 Approximations: while a transfer stands still, no other gets what it leaves free on other links. A change of rates moves
-the borders of pieces. A transfer that is smaller than a piece holds others up as a whole piece does, so a very slow disk
-needs a small ``disk_piece``. The way of a disk's head back to the data of a bulk transfer takes no time.
+the borders of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths share
+a link, all count with their mean length, weighted by rate. The way of a disk's head back to the data of a bulk transfer takes no time.
 """
 
 from __future__ import annotations
@@ -96,7 +96,7 @@ class SharedLink:
 
     __slots__ = (
         "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_only_class", "_owed_ns",
-        "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_since_ns", "_solves", "_taken_ns", "_until_ns",
+        "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_short", "_since_ns", "_solves", "_taken_ns", "_until_ns",
         "_use", "flows",
     )  # fmt: skip
 
@@ -108,6 +108,8 @@ class SharedLink:
         self._online = config.weight("online")
         #: Classes of the bulk transfers on the link, by slot. While there is none, small requests need not ask.
         self.flows: dict[int, TrafficClass] = {}
+        # Sizes of the transfers that are smaller than a piece, by slot.
+        self._short: dict[int, int] = {}
         # The class of all bulk transfers since there was none; None if they had several.
         self._only_class: TrafficClass | None = None
         # As of the last solve: the share of the link that bulk transfers use, the time that they are owed for each
@@ -124,7 +126,7 @@ class SharedLink:
         # When the first piece began, by :meth:`bulk_ns`.
         self._anchor_ns = 0
 
-    def enter(self, slot: int, traffic_class: TrafficClass, now_ns: int) -> None:
+    def enter(self, slot: int, traffic_class: TrafficClass, size_bytes: int, now_ns: int) -> None:
         """Add a bulk transfer that has begun; the first one begins with a piece."""
         if not self.flows:
             self._anchor_ns = self.bulk_ns(now_ns)
@@ -133,6 +135,13 @@ class SharedLink:
         elif traffic_class != self._only_class:
             self._only_class = None
         self.flows[slot] = traffic_class
+        if size_bytes < self._piece_bytes:
+            self._short[slot] = size_bytes
+
+    def leave(self, slot: int) -> None:
+        """Remove a bulk transfer that has ended."""
+        self.flows.pop(slot, None)
+        self._short.pop(slot, None)
 
     def bulk_ns(self, at_ns: int) -> int:
         """Time that was left to bulk transfers until then; small requests pass it to :meth:`wait_ns`."""
@@ -198,7 +207,10 @@ class SharedLink:
             else:
                 share = plain_sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
             self._owed_ratio = share if use >= _FULL else min(share, use / (1.0 - use))
-            self._piece_ns = int(self._piece_bytes / capacity * SECOND) or 1
+            piece_bytes: float = self._piece_bytes
+            for slot, size_bytes in self._short.items():
+                piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)
+            self._piece_ns = max(1, int(piece_bytes / capacity * SECOND))
 
     def _take(self) -> None:
         """Let the bulk transfers stand still for what small requests took beyond the link's free time."""

@@ -248,3 +248,14 @@ def test_messages_stay_in_order_before_a_busy_card(sim: Simulation, classes: boo
         sim.call_at(SECOND + number * 3 * MICROSECOND, center.network.send, third, second, 300, None, came.append, number)
     sim.run(until=2 * SECOND)
     assert came == list(range(300))
+
+
+@pytest.mark.parametrize("classes", [True, False])
+@pytest.mark.parametrize("size_kb", [100, 500, 1000])
+def test_a_transfer_smaller_than_a_piece_holds_the_disk_only_until_it_ends(
+    sim: Simulation, size_kb: int, classes: bool
+) -> None:
+    """At 100 MB/s it takes 10 us for each kB. A read that arrives after 0.4 ms waits for the rest."""
+    disk = datacenter(sim, classes=classes).disk("r0/m0/d0")
+    stream_from(disk, size_kb * KB)
+    assert waits_of_reads(disk, [400 * MICROSECOND]) == pytest.approx([(10 * size_kb - 400) * MICROSECOND], abs=1000)
