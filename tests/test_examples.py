@@ -14,7 +14,13 @@ from tests import examples
 from tests.examples import outcome_of
 
 #: Examples that take a few seconds. The checks are not listed: their digests are those of full runs.
-QUICK = ("quickstart",)
+QUICK = (
+    "quickstart", "fuxi/hot-input", "fuxi/locality", "fuxi/machine-loss", "fuxi/own-program", "fuxi/quota-and-preemption",
+    "fuxi/stragglers", "fuxi/wordcount", "kuafu/flow-control", "nuwa/election-and-locks", "nuwa/service-discovery",
+    "shennong/master-loss", "templates/applications", "templates/empty", "templates/flows", "templates/instances",
+    "templates/jobs", "templates/objects", "templates/queries", "templates/tables", "templates/trace",
+    "templates/upgrade",
+)  # fmt: skip
 LATE_FAULT = "faults: [{kind: machine-crash, at: 1h, target: {machine: r1/m1}}]\n"
 #: The second variant crashes a machine within the run, against the expectation of the fixture ``queue``.
 SWEEP = LATE_FAULT.replace("1h", "15s") + "sweep: {duration: [10s, 20s]}\nexpected_warnings: [simulation is over]\n"

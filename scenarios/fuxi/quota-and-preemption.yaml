@@ -30,6 +30,7 @@ load:
     name: owner
     clients: 4
     start: 5m
+    stop: 10m  # so that the last wait for the quota ends within the run
     jobs: [{kind: wordcount, maps: 100, reduces: 10, time: 40s, cpu: 1, user: search, group: search}]
   - kind: fuxi-jobs
     name: urgent

@@ -35,3 +35,7 @@ expect:
   - rds.lost_transactions_count == 0
   - rds.longest_commit_pause_s < 20s
   - rds.failover_s.max < 20s
+
+expected_warnings:
+  # The machine stays down, and ECS keeps asking Fuxi for a host in its place.
+  - which no machine has free; 1 of 24 machines cannot be used
