@@ -14,8 +14,6 @@ from feitian_sim.cli.progress import shown_progress
 if TYPE_CHECKING:
     from feitian_sim.experiments.validate import Validated
 
-_FAILED, _GAP, _LEFT_OUT = "FAILED", "gap", "left out"
-
 
 @click.command("validate", short_help="Compare simulated results with published ones.")
 @click.argument("names", nargs=-1, metavar="[NAME]...")
@@ -26,9 +24,9 @@ _FAILED, _GAP, _LEFT_OUT = "FAILED", "gap", "left out"
 def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: Path | None, quiet: bool) -> ExitCode:
     """Run scenarios/validation/NAME.yaml (all by default) and compare the results with published ones.
 
-    The exit code is 1 when a value is outside its tolerance, or inside it although a known gap is stated. A validation
-    whose published trace is missing is left out, with the reason; the exit code is then 2 if it was named, or if no
-    other one ran.
+    The exit code is 1 when a value is outside its tolerance, or when a known gap has closed or has widened by more than
+    the tolerance. A validation whose published trace is missing is left out, with the reason; the exit code is then 2 if
+    it was named, or if no other one ran.
     """
     from feitian_sim.experiments.shipped_scenarios import validations
     from feitian_sim.experiments.signals import interruptible
@@ -52,6 +50,8 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
 
 
 def _print(all_rows: list[Validated]) -> None:
+    from feitian_sim.experiments.validate import FAILED, GAP, LEFT_OUT
+
     rows = [row for row in all_rows if row.not_expressed is None]
     has_methods = any(row.method for row in rows)
     print_table(
@@ -68,7 +68,7 @@ def _print(all_rows: list[Validated]) -> None:
         ),
         [
             (
-                _verdict(row),
+                row.verdict,
                 row.name,
                 row.quantity,
                 quantity(row.published, row.unit),
@@ -86,13 +86,12 @@ def _print(all_rows: list[Validated]) -> None:
         click.echo(f"left out: {name}: {why}")
     for row in rows:
         if row.known_gap is not None and row.left_out is None:
-            stated = "known gap" if row.as_expected else "no longer a gap: remove known_gap"
-            click.echo(f"{stated}: {row.name}, {row.quantity}: {row.known_gap}")
+            click.echo(f"{_gap_status(row)}: {row.name}, {row.quantity}: {row.known_gap}")
     for row in all_rows:
         if row.not_expressed is not None:
             click.echo(f"not expressed: {row.name}, {row.quantity} ({row.published:g}): {row.not_expressed}")
-    verdicts = [_verdict(row) for row in rows]
-    failed, gaps, left_out = (verdicts.count(verdict) for verdict in (_FAILED, _GAP, _LEFT_OUT))
+    verdicts = [row.verdict for row in rows]
+    failed, gaps, left_out = (verdicts.count(verdict) for verdict in (FAILED, GAP, LEFT_OUT))
     known = f", {gaps} known gaps" if gaps else ""
     missing = f", {left_out} left out" if left_out else ""
     missing += f"; {len(all_rows) - len(rows)} more cannot be expressed" if len(all_rows) > len(rows) else ""
@@ -105,9 +104,10 @@ def _tolerance(row: Validated) -> str:
     return "-" if row.tolerance is None else f"± {quantity(row.tolerance, row.unit)}"
 
 
-def _verdict(row: Validated) -> str:
-    if row.left_out is not None:
-        return _LEFT_OUT
-    if not row.as_expected:
-        return _FAILED
-    return "ok" if row.ok else _GAP
+def _gap_status(row: Validated) -> str:
+    if row.ok:
+        return "no longer a gap: remove known_gap"
+    accepted = f"accepted at {quantity(row.accepted, row.unit)}"
+    if row.simulated is None:
+        return f"known gap has no simulated value ({accepted})"
+    return f"known gap ({accepted})" if row.as_expected else f"known gap has widened ({accepted})"

@@ -28,6 +28,7 @@ from feitian_sim.scenario.validation_config import DurabilityEstimate, Published
 
 #: Changes to the scenario file, in the form of ``--set``.
 Variant = tuple[str, ...]
+FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
 _NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
 
 
@@ -56,13 +57,31 @@ class Validated:
     method: str | None = None
     #: Why the model cannot express the quantity.
     not_expressed: str | None = None
+    #: The simulated value at which the known gap was accepted.
+    accepted: float | None = None
 
     @property
     def as_expected(self) -> bool:
-        """Within its tolerance, or outside it where that is a known gap; nothing is expected of a quantity left out."""
+        """Within its tolerance, or within its known gap; nothing is expected of a quantity that was not simulated."""
         if self.left_out is not None or self.not_expressed is not None:
             return True
-        return self.ok == (self.known_gap is None)
+        if self.accepted is None:
+            return self.ok
+        if self.ok or self.simulated is None:
+            return False
+        max_distance = abs(self.accepted - self.published) + (self.tolerance or 0.0)
+        return all(abs(value - self.published) <= max_distance for value in (self.simulated, most(self.simulated)))
+
+    @property
+    def verdict(self) -> str:
+        """``ok``, ``gap``, ``FAILED``, ``left out`` or ``not expressed``."""
+        if self.not_expressed is not None:
+            return "not expressed"
+        if self.left_out is not None:
+            return LEFT_OUT
+        if not self.as_expected:
+            return FAILED
+        return "ok" if self.ok else GAP
 
     def document(self) -> dict[str, Any]:
         """For a JSON document."""
@@ -80,7 +99,7 @@ class Validated:
             **({} if self.not_expressed is None else {"not_expressed": self.not_expressed}),
             **({"at_least": True} if isinstance(self.simulated, AtLeast) else {}),
             **({} if self.bound is None else {"bound": self.bound}),
-            **({} if self.known_gap is None else {"known_gap": self.known_gap}),
+            **({} if self.known_gap is None else {"known_gap": self.known_gap, "accepted": self.accepted}),
             **({} if self.left_out is None else {"left_out": self.left_out}),
         }
 
@@ -99,11 +118,24 @@ def validate(path: Path, *, quick: bool, data: tuple[Path, ...], listener: Liste
     for published in validation.quantities:
         # A number that cannot be read is reported before the simulation, not after it.
         reference_of(path, published)
+        _accepted(path, published)
     try:
         rows = _compared_with_published(loaded, validation, data, listener)
     except MissingDataError as error:
-        return [_validated(loaded, published, [], left_out=str(error)) for published in validation.quantities]
-    return rows + [
+        return left_out_rows(loaded, str(error))
+    return rows + _not_expressed(loaded, validation)
+
+
+def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
+    """The rows of a validation scenario that is not run, each with the reason."""
+    validation = loaded.scenario.validation
+    assert validation is not None, loaded.path
+    rows = [_validated(loaded, published, [], left_out=reason) for published in validation.quantities]
+    return rows + _not_expressed(loaded, validation)
+
+
+def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
+    return [
         Validated(
             loaded.scenario.name, one.quantity, one.published, None, "", None, False, validation.source, False, None,
             not_expressed=one.reason,
@@ -228,7 +260,8 @@ def _validated(
         calibrated=published.calibrated,
         source=published.source or (loaded.scenario.validation.source if loaded.scenario.validation else ""),
         ok=ok,
-        known_gap=published.known_gap,
+        known_gap=published.known_gap.reason if published.known_gap else None,
+        accepted=_accepted(loaded.path, published),
         bound=bound,
         left_out=left_out,
     )
@@ -236,7 +269,14 @@ def _validated(
 
 def reference_of(path: Path, published: Published) -> float:
     """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
-    text = published.published
+    return _parsed(path, published, published.published)
+
+
+def _accepted(path: Path, published: Published) -> float | None:
+    return None if published.known_gap is None else _parsed(path, published, published.known_gap.simulated)
+
+
+def _parsed(path: Path, published: Published, text: str) -> float:
     try:
         if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
             # A time to data loss needs a power of ten, and is too long for the clock.

@@ -149,6 +149,27 @@ class NotExpressed(StrictModel):
     reason: str = Field(min_length=1, description="Why the model has nothing to put beside it.")
 
 
+class KnownGap(StrictModel):
+    """An accepted difference between a simulated value and the published one."""
+
+    simulated: str = Field(
+        coerce_numbers_to_str=True,
+        description="The simulated value at which the gap was accepted, written like the published one.",
+        examples=["31.5m"],
+    )
+    reason: str = Field(min_length=1, description="The cause: what of the published system is not modelled.")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _has_value(cls, value: object) -> object:
+        if isinstance(value, str):
+            raise ValueError(
+                "a known gap records the value at which it was accepted: write {simulated: VALUE, reason: TEXT}; "
+                "`feitian validate` shows the value"
+            )
+        return value
+
+
 class Published(StrictModel):
     """One published number that the scenario reproduces."""
 
@@ -194,11 +215,10 @@ class Published(StrictModel):
     calibrated: bool = Field(
         default=False, description="Whether a free parameter was fitted to this number, so that it proves less."
     )
-    known_gap: str | None = Field(
+    known_gap: KnownGap | None = Field(
         default=None,
-        min_length=1,
-        description="Why the simulated value is known to lie outside the tolerance: what of the published system is not "
-        "modelled. It is shown as a gap; once the value lies within, this line fails until it is struck.",
+        description="The simulated value is known to lie outside the tolerance. The row fails if the value is missing, "
+        "if it moves further from the published one by more than the tolerance, or if the gap has closed.",
     )
 
     @model_validator(mode="after")

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: alarms-on-recorded-series
 question: Does the baseline rule raise the alarms that a published detector raises on metrics of cloud machines?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: balance
 question: Does data lie as evenly, and move as little when the cluster grows, as theory says?
 description: >-

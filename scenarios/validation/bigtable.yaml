@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: bigtable
 question: How much do 50 tablet servers do, when what one request costs is fitted to a single tablet server?
 description: >-
@@ -96,7 +96,9 @@ validation:
       given: {"load[0].readproportion": 0, "load[0].updateproportion": 1, "load[0].clients": 400, "load[0].requestdistribution": sequential, duration: 5600ms}
       published: 8547
       tolerance: 20%
-      known_gap: all go to one partition, whose log has one append under way; Bigtable has one log for all tablets of a server
+      known_gap:
+        simulated: 6748
+        reason: all go to one partition, whose log has one append under way; Bigtable has one log for all tablets of a server
       source: OSDI 2006, figure 6
     - quantity: random reads, 50 tablet servers
       metric: ots.operations_per_s
@@ -112,7 +114,9 @@ validation:
       # 593 each.
       published: 29650
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 62790
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 250 tablet servers
       metric: ots.operations_per_s
@@ -129,7 +133,9 @@ validation:
       # 479 each.
       published: 119750
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 227500
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 500 tablet servers
       metric: ots.operations_per_s
@@ -146,7 +152,9 @@ validation:
       # 241 each.
       published: 120500
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 216900
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads from memory, 50 tablet servers
       metric: ots.operations_per_s
@@ -154,7 +162,9 @@ validation:
       # 8511 each.
       published: 425550
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 540300
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random writes, 50 tablet servers
       metric: ots.operations_per_s
@@ -162,7 +172,9 @@ validation:
       # 3745 each. The rate still rises: 297,000 from 80 to 180 ms, 365,000 from 100 to 200 ms.
       published: 187250
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 365100
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: sequential reads, 50 tablet servers
       metric: ots.operations_per_s
@@ -170,5 +182,7 @@ validation:
       # 2463 each.
       published: 123150
       tolerance: 20%
-      known_gap: the paper puts the drop to other processes that contended for processors and network, which are not simulated
+      known_gap:
+        simulated: 247400
+        reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6

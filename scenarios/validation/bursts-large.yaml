@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: bursts-large
 question: Does a burst of failures among 5,000 or 10,000 servers take what the closed forms and the paper on copysets say?
 description: >-
@@ -521,10 +521,12 @@ validation:
         pangu.placement: "{kind: node-group, machine_window: 11}"
       published: "0.228"
       source: "Cidon et al., ATC 2013, abstract; a window of 11"
-      known_gap: >-
-        The paper takes its 275,000 copysets as independent. Neighbouring sets share two servers and fail together, so
-        that any loss is rarer. With the window of 10 that the paper names there are 225,000 sets, and its formula gives
-        19.1 %.
+      known_gap:
+        simulated: "0.2079"
+        reason: >-
+          The paper takes its 275,000 copysets as independent. Neighbouring sets share two servers and fail together, so
+          that any loss is rarer. With the window of 10 that the paper names there are 225,000 sets, and its formula gives
+          19.1 %.
     - quantity: "FacebookHDFS random P loss (N=5000)"
       estimate: {figure: any-loss, method: counting}
       given:
@@ -533,10 +535,12 @@ validation:
         pangu.placement: "{kind: node-group, machine_window: 11}"
       published: "0.2280808221"
       source: "275000 copysets; a window of 11"
-      known_gap: >-
-        The paper takes its 275,000 copysets as independent. Neighbouring sets share two servers and fail together, so
-        that any loss is rarer. With the window of 10 that the paper names there are 225,000 sets, and its formula gives
-        19.1 %.
+      known_gap:
+        simulated: "0.2079"
+        reason: >-
+          The paper takes its 275,000 copysets as independent. Neighbouring sets share two servers and fail together, so
+          that any loss is rarer. With the window of 10 that the paper names there are 225,000 sets, and its formula gives
+          19.1 %.
     - quantity: "Cidon13 FacebookHDFS copyset P loss (N=5000, S=10)"
       estimate: {figure: any-loss, method: counting}
       given: {cluster.racks: 125, pangu.dataset.bytes: 1000000MiB, pangu.placement: "{kind: copyset, scatter_width: 10}"}

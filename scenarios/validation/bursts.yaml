@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: bursts
 question: Does a burst of failures among 1,000 servers take what the closed forms say, for replicas and for codes?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: chain-and-star
 question: Does a chain of replicas take the time of one transfer, and a star that of all?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: copysets
 question: Does a burst of failures take what the theory of copysets says, and as rarely?
 description: >-

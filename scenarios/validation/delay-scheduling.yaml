@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: delay-scheduling
 question: How many tasks run at their data when a job waits a little for the right machines?
 description: >-

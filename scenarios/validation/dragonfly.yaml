@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: dragonfly
 question: Does it matter how many machines want the same file when they hand it to each other?
 description: >-

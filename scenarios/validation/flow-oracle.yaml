@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: flow-oracle
 question: Do 20,000 flows over a thousand machines finish when other simulators say they do?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: ford
 question: Does one stripe fail as rarely as Google's model of its cells says?
 description: >-
@@ -43,25 +43,31 @@ validation:
       given: {pangu.redundancy: rs-4-2, pangu.dataset.bytes: 4MiB}
       published: "1.35e+09d"
       source: "Table 3"
-      known_gap: >-
-        The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
-        replicas.
+      known_gap:
+        simulated: "6.748e+07d"
+        reason: >-
+          The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
+          replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(9-4)"
       estimate: {figure: mttdl, method: biasing}
       given: {pangu.redundancy: rs-9-4, pangu.dataset.bytes: 9MiB}
       published: "9.01e+15d"
       source: "Table 3"
-      known_gap: >-
-        The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
-        replicas.
+      known_gap:
+        simulated: "3.446e+12d"
+        reason: >-
+          The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
+          replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(8-4)"
       estimate: {figure: mttdl, method: biasing}
       given: {pangu.redundancy: rs-8-4, pangu.dataset.bytes: 8MiB}
       published: "1.80e+16d"
       source: "Table 3"
-      known_gap: >-
-        The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
-        replicas.
+      known_gap:
+        simulated: "5.842e+12d"
+        reason: >-
+          The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
+          replicas.
     - quantity: "stripe MTTF without correlation, R=3"
       estimate: {figure: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-3}
@@ -91,8 +97,10 @@ validation:
       given: {pangu.redundancy: replicas-5}
       published: "8.98e+15d"
       source: "Table 3"
-      known_gap: >-
-        The table has twice what the paper's own chain gives.
+      known_gap:
+        simulated: "4.53e+15d"
+        reason: >-
+          The table has twice what the paper's own chain gives.
     - quantity: "stripe MTTF with 37 % of the failures in bursts of nine, R=2"
       estimate: {figure: mttdl, method: biasing}
       given:
@@ -116,8 +124,10 @@ validation:
       published: "6.82e+06d"
       tolerance: 10%
       source: "Table 3; the size of a burst among 5,000 nodes is fitted to R=2"
-      known_gap: >-
-        Bursts of one size take three replicas far more rarely than Google's, a few of which are very large.
+      known_gap:
+        simulated: "1.035e+08d"
+        reason: >-
+          Bursts of one size take three replicas far more rarely than Google's, a few of which are very large.
   not_expressed:
     - quantity: "GFS fraction events gt 15min"
       published: 0.1

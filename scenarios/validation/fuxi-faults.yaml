@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: fuxi-faults
 question: How much later is a sort of 300 machines done when machines die, launch nothing or are slow?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: fuxi-graysort
 question: How much of the time of Fuxi's GraySort can disks and network explain?
 description: >-
@@ -61,7 +61,9 @@ validation:
       tolerance: 10%
       calibrated: true
       source: table 4
-      known_gap: the numbers of maps and reduces are not published, and slow or failing machines are not simulated
+      known_gap:
+        simulated: 1980s
+        reason: the numbers of maps and reduces are not published, and slow or failing machines are not simulated
     - quantity: time that the bytes alone take
       metric: fuxi.job_completion_s.max
       published: 2538s

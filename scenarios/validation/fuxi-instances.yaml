@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: fuxi-instances
 question: How long does one JobMaster spend on scheduling 100,000 instances?
 description: >-

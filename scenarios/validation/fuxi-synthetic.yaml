@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: fuxi-synthetic
 question: Are resources used as fully, and are jobs held up as little, as the Fuxi paper measured?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: gfs-recovery
 question: Does the repair machinery restore a killed chunkserver's chunks as fast as the Google File System did?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: gfs-throughput
 question: Do readers, writers and appenders share a small cluster as they did in the Google File System?
 description: >-
@@ -76,5 +76,7 @@ validation:
       given: {"load[0]": {kind: append, name: appenders, clients: 16, record_size: 1MiB}}
       published: 4.8MB/s
       tolerance: 30%
-      known_gap: the paper puts the fall to congestion and varying network rates, which a fluid network does not have
+      known_gap:
+        simulated: 6.331MB/s
+        reason: the paper puts the fall to congestion and varying network rates, which a fluid network does not have
       source: SOSP 2003, section 6.1.3

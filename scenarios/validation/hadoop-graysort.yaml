@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: hadoop-graysort
 question: Does the model of a sort hold on a cluster and for a program that it was not made for?
 description: >-
@@ -69,4 +69,6 @@ validation:
       published: 173m
       tolerance: 10%
       source: table of results, 100 TB
-      known_gap: slow and failing machines of the published run are not simulated; their share of the time is not published
+      known_gap:
+        simulated: 153m
+        reason: slow and failing machines of the published run are not simulated; their share of the time is not published

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: live-migration
 question: Does a live migration take as long, and pause its instance for as long, as pre-copy does by its closed form and in QEMU?
 description: >-

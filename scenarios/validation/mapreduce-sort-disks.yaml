@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mapreduce-sort-disks
 question: Do disks, network and processors explain the time of MapReduce's sort?
 description: >-
@@ -69,4 +69,6 @@ validation:
       tolerance: 10%
       calibrated: true
       source: section 5.3
-      known_gap: the minute that it takes to start the program on all machines is not simulated, nor are stragglers
+      known_gap:
+        simulated: 764.9s
+        reason: the minute that it takes to start the program on all machines is not simulated, nor are stragglers

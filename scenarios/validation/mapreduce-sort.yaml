@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mapreduce-sort
 question: Do backup instances save as much of a sort as MapReduce measured, and does the loss of workers cost as little?
 description: >-

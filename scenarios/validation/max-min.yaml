@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: max-min
 question: Do flows share links max-min fairly, to the nanosecond, on a case that can be solved by hand?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mm1
 question: Do requests to one core wait as long as M/M/1 says?
 seed: 42

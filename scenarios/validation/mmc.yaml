@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mmc
 question: Do requests to four cores wait as long as M/M/4 says?
 seed: 42

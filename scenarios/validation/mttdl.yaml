@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: mttdl
 question: Do failure biasing and counting give the mean time to data loss that Markov chains give?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: openb-packing
 question: How many GPUs of a real cluster can each placement policy give away?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: paxos-made-live
 question: Does group commit make many workers as much faster than one as it did in Chubby's replicated log?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: rebuild
 question: Is a server rebuilt as fast as its scatter width allows, and do as many bytes cross racks as must?
 description: >-
@@ -49,48 +49,60 @@ validation:
       published: "0.07456540444h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: &shared-senders >-
-        The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends last: counted on
-        the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also the planner looks at 64
-        waiting copies only, and leaves senders idle. Without that limit the run takes 1.5, 1.7 and 1.9 times as long.
+      known_gap:
+        simulated: "0.1107h"
+        reason: &shared-senders >-
+          The formula is a lower bound. Random copysets share servers, and the busiest group of senders ends last: counted on
+          the layout, that alone takes 1.27, 1.45 and 1.61 times as long at S = 50, 100 and 200. Also the planner looks at 64
+          waiting copies only, and leaves senders idle. Without that limit the run takes 1.5, 1.7 and 1.9 times as long.
     - quantity: "node rebuild hours scatterS (S=50, b_MBps=125.0, chunks=10000)"
       estimate: {figure: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 50}", pangu.repair.rate: 125MB/s}
       published: "0.02982616178h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: *shared-senders
+      known_gap:
+        simulated: "0.04588h"
+        reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=100, b_MBps=125.0, chunks=10000)"
       estimate: {figure: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 100}", pangu.repair.rate: 125MB/s}
       published: "0.01491308089h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: *shared-senders
+      known_gap:
+        simulated: "0.0251h"
+        reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=200, b_MBps=125.0, chunks=10000)"
       estimate: {figure: repair-time, method: plain}
       given: {pangu.placement: "{kind: copyset, scatter_width: 200}", pangu.repair.rate: 125MB/s}
       published: "0.007456540444h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: *shared-senders
+      known_gap:
+        simulated: "0.01481h"
+        reason: *shared-senders
     - quantity: "node rebuild hours scatterS (S=999, b_MBps=50.0, chunks=10000)"
       estimate: {figure: repair-time, method: plain}
       given: {pangu.placement: random, pangu.repair.rate: 50MB/s}
       published: "0.003732002224h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: &few-each >-
-        The formula is a lower bound. Each sender has only ten copies, and the one with most ends last. Also the planner
-        looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.2 to 1.9 times
-        as long.
+      known_gap:
+        simulated: "0.007084h"
+        reason: &few-each >-
+          The formula is a lower bound. Each sender has only ten copies, and the one with most ends last. Also the planner
+          looks at 64 waiting copies only, and leaves senders idle. Without that limit the run takes 1.2 to 1.9 times
+          as long.
     - quantity: "node rebuild hours scatterS (S=999, b_MBps=125.0, chunks=10000)"
       estimate: {figure: repair-time, method: plain}
       given: {pangu.placement: random, pangu.repair.rate: 125MB/s}
       published: "0.001492800890h"
       tolerance: 10%
       source: "chunks*64MiB/(S*b)"
-      known_gap: *few-each
+      known_gap:
+        simulated: "0.004325h"
+        reason: *few-each
     - quantity: "bytes rereplicated per node failure TiB (chunks=10000)"
       estimate: {figure: repaired-bytes, method: plain}
       published: "0.6103515625TiB"

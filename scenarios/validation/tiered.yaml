@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: tiered
 question: Do independent failures lose data as much more rarely than bursts as the paper on tiered replication says?
 description: >-
@@ -84,8 +84,10 @@ validation:
         faults: "[{kind: machine-loss, every: 1year, target: {role: pangu.chunkserver, mode: percent, value: 1%}}]"
       published: "5.2year"
       source: "1 / P(any loss in the burst), of 225,000 independent sets"
-      known_gap: >-
-        Neighbouring sets share two servers and fail together, so that any loss is rarer than the formula says.
+      known_gap:
+        simulated: "5.591year"
+        reason: >-
+          Neighbouring sets share two servers and fail together, so that any loss is rarer than the formula says.
     - quantity: "MTTF under independent failures, copysets"
       estimate: {figure: mttdl, method: biasing}
       given: {pangu.placement: "{kind: copyset, scatter_width: 10}"}

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: tools
 question: Does the durability that is estimated here agree with the calculators and simulators that planners use?
 description: >-
@@ -288,9 +288,11 @@ validation:
       published: "9.594e-08"
       tolerance: 5.7%
       source: "mlec-sim: 7.018 nines; ten pools of ten disks, AFR 5 %; README, whose standard error is 0.008 nines"
-      known_gap: >-
-        The tool lies 5 % above the leading order of its own chain. A year that begins with whole stripes, as here, lies
-        2 % below it.
+      known_gap:
+        simulated: "8.84e-08"
+        reason: >-
+          The tool lies 5 % above the leading order of its own chain. A year that begins with whole stripes, as here, lies
+          2 % below it.
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
       estimate: {figure: any-loss, method: biasing}
       given:

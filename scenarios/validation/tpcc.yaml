@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: tpcc
 question: Do terminals that key in and think order as often as TPC-C allows, and does a fail-over take the rest of the lease?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: web-queue
 question: Is a web application behind a router the queue that theory makes of it?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: web-release
 question: How many requests are lost by a release, if instances do not wait until the routers know that they leave?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: yahoo-hdfs
 question: Does a cluster like Yahoo's of 2010 restore a node in two minutes, and lose as little as its operators say?
 description: >-

@@ -1,4 +1,4 @@
-# yaml-language-server: $schema=../../feitian.schema.json
+# yaml-language-server: $schema=../feitian.schema.json
 name: zookeeper-throughput
 question: Do reads grow and writes fall with the number of servers as they did in ZooKeeper, and how fast do few clients create files?
 description: >-
@@ -46,8 +46,8 @@ validation:
     - {quantity: writes with 9 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 9, "load[0].ratios": {put: 1}}, published: 12000, tolerance: 20%, source: "ATC 2010, table 1"}
     - {quantity: writes with 13 servers, metric: nuwa.writes_per_s, given: {nuwa.servers: 13, "load[0].ratios": {put: 1}}, published: 8000, tolerance: 20%, source: "ATC 2010, table 1"}
     - {quantity: creates of 1 worker, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 1, "load[0].outstanding": 1}, published: 776, tolerance: 10%, calibrated: true, source: "ATC 2010, table 2"}
-    - {quantity: creates of 10 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 10, "load[0].outstanding": 1}, published: 2074, tolerance: 20%, source: "ATC 2010, table 2", known_gap: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}
-    - {quantity: creates of 20 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 20, "load[0].outstanding": 1}, published: 2740, tolerance: 20%, source: "ATC 2010, table 2", known_gap: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}
+    - {quantity: creates of 10 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 10, "load[0].outstanding": 1}, published: 2074, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 3562, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
+    - {quantity: creates of 20 workers, metric: nuwa.writes_per_s, given: {"load[0].ratios": {create: 1}, "load[0].clients": 20, "load[0].outstanding": 1}, published: 2740, tolerance: 20%, source: "ATC 2010, table 2", known_gap: {simulated: 6636, reason: "the benchmark deletes each file asynchronously and its synchronous clients wait longer for each other than group commit makes them; why is not published"}}
     - quantity: pause of writes when the leader is killed
       metric: nuwa.write_pause_s
       given:

@@ -60,14 +60,35 @@ def test_what_had_not_ended_agrees_with_nothing_published(queue: Path) -> None:
     assert (row.ok, row.document()["at_least"]) == (False, True)
 
 
-@pytest.mark.parametrize(("published", "ok"), [("1", False), ("0", True)])
-def test_a_known_gap_is_shown_and_must_be_one(published: str, ok: bool, queue: Path) -> None:
+def _with_gap(queue: Path, published: str, gap: str, metric: str = "hardware.machine_crashes_count") -> Validated:
+    section = SECTION.format(published=published, tolerance="{absolute: 0.5}", quick="true")
+    section = section.replace("source: none", f"known_gap: {gap}, source: none")
     with queue.open("a", encoding="utf-8") as file:
-        section = SECTION.format(published=published, tolerance="{absolute: 0.5}", quick="true")
-        file.write(section.replace("source: none", "known_gap: not modelled, source: none"))
+        file.write(section.replace("hardware.machine_crashes_count", metric))
     (row,) = validate(queue, quick=True, data=(), listener=None)
-    assert (row.ok, row.as_expected) == (ok, not ok)
-    assert row.document()["known_gap"] == "not modelled"
+    return row
+
+
+@pytest.mark.parametrize(
+    ("published", "accepted", "verdict"),
+    [("3", "0", "gap"), ("3", "-5", "gap"), ("3", "0.4", "gap"), ("3", "0.6", "FAILED"), ("0", "2", "FAILED")],
+    ids=["unchanged", "narrower", "wider-within-tolerance", "wider", "closed"],
+)
+def test_a_known_gap_may_neither_widen_nor_close(published: str, accepted: str, verdict: str, queue: Path) -> None:
+    """The simulated value is 0, and the tolerance is 0.5."""
+    row = _with_gap(queue, published, f"{{simulated: {accepted}, reason: not modelled}}")
+    assert row.verdict == verdict
+    assert (row.document()["known_gap"], row.document()["accepted"]) == ("not modelled", float(accepted))
+
+
+def test_a_known_gap_fails_when_its_metric_is_missing(queue: Path) -> None:
+    row = _with_gap(queue, "3", "{simulated: 0, reason: not modelled}", metric="fuxi.reruns_count")
+    assert (row.simulated, row.verdict) == (None, "FAILED")
+
+
+def test_a_known_gap_without_a_value_is_rejected(queue: Path) -> None:
+    with pytest.raises(ScenarioError, match="simulated: VALUE"):
+        _with_gap(queue, "3", "not modelled")
 
 
 def test_an_interval_needs_runs(queue: Path) -> None:
