@@ -1,0 +1,115 @@
+"""Refresh the showcase in ``results/reference/`` for a release: ``make reference``.
+
+``python -m tests.reference [--quick] [PART...]``; a part is the id of a showcase result, ``validation`` or ``notebooks``.
+A result that fails as an example (:mod:`tests.examples`) is not copied. The showcase is not a regression test: that is
+``tests/digests.txt``.
+"""
+
+from __future__ import annotations
+
+import argparse
+import csv
+import shutil
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
+from importlib.metadata import version
+from pathlib import Path
+
+from feitian_sim.experiments.validate import FAILED, Validated, left_out_rows, validate
+from feitian_sim.report import render_study, report
+from feitian_sim.scenario import load
+from tests.digests import SCENARIOS, path_of
+from tests.examples import run_example
+from tests.report import notebook_outputs
+
+REFERENCE = SCENARIOS.parent / "results" / "reference"
+VALIDATION_TABLE = REFERENCE / "validation.csv"
+#: The results that the README and the documentation show, and the figure of each.
+SHOWCASE = {
+    "quickstart": "recovery",
+    "pangu/placement": "pareto",
+    "pangu/coding": "pareto",
+    "pangu/rack-power-loss": "recovery",
+    "pangu/scale-out": "scaling",
+    "pangu/online-beside-repair": "latency-curves",
+    "nuwa/leader-failover": "coordination",
+    "fuxi/wordcount": "job-gantt",
+    "services/ace-shop": "pages",
+    "services/rds-failover": "databases",
+    "dayu/bad-version": "sweep",
+    "platform/rack-loss-end-to-end": "layers",
+}
+_COLUMNS = ("scenario", "quantity", "published", "simulated", "tolerance", "unit", "verdict", "calibrated", "version")
+
+
+def _version() -> str:
+    """The package version and the commit, with ``-dirty`` if the package or the scenarios have uncommitted changes."""
+    git = partial(subprocess.run, cwd=SCENARIOS.parent, capture_output=True, text=True, check=True)
+    commit = git(["git", "rev-parse", "--short=8", "HEAD"]).stdout.strip()
+    is_dirty = git(["git", "status", "--porcelain", "feitian_sim", "scenarios"]).stdout
+    return f"{version('feitian-sim')}+{commit}{'-dirty' if is_dirty else ''}"
+
+
+def _refresh_result(name: str) -> list[str]:
+    """Replace one showcase result; returns the problems that prevented it."""
+    path, target = path_of(name), REFERENCE / name
+    with tempfile.TemporaryDirectory() as output:
+        directory, problems = run_example(path, Path(output), render_study if load(path).scenario.sweep else report)
+        if not problems:
+            (target / "figures").mkdir(parents=True, exist_ok=True)
+            for file in ("summary.csv", "scenario.resolved.yaml", f"figures/{SHOWCASE[name]}.svg"):
+                shutil.copy(directory / file, target / file)
+            (target / "VERSION").write_text(f"{_version()}\n", encoding="utf-8")
+    return problems
+
+
+def _validation_rows(quick: bool, path: Path) -> list[Validated]:
+    return validate(path, quick=quick, data=(), listener=None) or left_out_rows(load(path), "not quick")
+
+
+def _write_validation_table(rows: list[Validated]) -> None:
+    stamp = _version()
+    with VALIDATION_TABLE.open("w", encoding="utf-8", newline="") as file:
+        writer = csv.writer(file, lineterminator="\n")
+        writer.writerow(_COLUMNS)
+        for row in rows:
+            numbers = ("" if value is None else f"{value:.6g}" for value in (row.published, row.simulated, row.tolerance))
+            calibrated = "yes" if row.calibrated else "no"
+            writer.writerow((row.name, row.quantity, *numbers, row.unit, row.verdict, calibrated, stamp))
+
+
+def main(arguments: list[str] | None = None) -> int:
+    """Refresh the selected parts, or all; returns the exit code."""
+    known = [*SHOWCASE, "validation", "notebooks"]
+    parser = argparse.ArgumentParser(prog="python -m tests.reference", description=__doc__.splitlines()[0])
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"some of: {', '.join(known)}")
+    parser.add_argument("--quick", action="store_true", help="list the validations that are not quick as left out")
+    parser.add_argument("-j", "--jobs", type=int, default=2, help="number of processes")
+    options = parser.parse_args(arguments)
+    parts = options.parts or known
+    if unknown := [part for part in parts if part not in known]:
+        parser.error(f"unknown part {unknown[0]!r}: choose from {', '.join(known)}")
+    has_failed = False
+    with ProcessPoolExecutor(options.jobs) as pool:
+        names = [name for name in SHOWCASE if name in parts]
+        for name, problems in zip(names, pool.map(_refresh_result, names), strict=True):
+            print(f"{'FAILED' if problems else 'refreshed':<10} {name}", *problems, sep="\n           ", flush=True)
+            has_failed |= bool(problems)
+        if "validation" in parts:
+            paths = sorted(SCENARIOS.glob("validation/*.yaml"))
+            rows = [row for found in pool.map(partial(_validation_rows, options.quick), paths) for row in found]
+            _write_validation_table(rows)
+            failed = [f"{row.name}: {row.quantity}" for row in rows if row.verdict == FAILED]
+            print(f"{'FAILED' if failed else 'refreshed':<10} validation", *failed, sep="\n           ", flush=True)
+            has_failed |= bool(failed)
+    if "notebooks" in parts:
+        for notebook in notebook_outputs.PATHS:
+            notebook_outputs.refresh(notebook)
+    return int(has_failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
