@@ -134,7 +134,8 @@ def _check_moves(rebalancer: Rebalancer, paper: PaperCluster, moves: Sequence[Mo
         after = [move.target if server == move.source else server for server in holders]
         assert keeps_rule(paper.policy, view, holders, after), f"{where}: {move} breaks the placement rule"
         taken[[move.source, move.target]] += move.size_bytes
-    assert taken.max(initial=0) <= rebalancer.budget_bytes, f"{where}: a server is asked for more than its bandwidth"
+    budget_bytes = rebalancer.budget_bytes(paper.situation())
+    assert taken.max(initial=0) <= budget_bytes, f"{where}: a server is asked for more than its bandwidth"
     room = view.capacity_bytes - view.used_bytes
     for server in {move.target for move in moves}:
         arriving = sum(move.size_bytes for move in moves if move.target == server)

@@ -35,7 +35,7 @@ class GreedyRebalance(Rebalancer):
     misplaced: Ratio = Field(
         default=0.05,
         gt=0,
-        description="Share of all bytes that may be on the move at once; default 5%. Source: "
+        description="Share of all bytes that may be on the move at once, at least one chunk; default 5%. Source: "
         "target_max_misplaced_ratio of Ceph.",
     )
 
@@ -43,9 +43,11 @@ class GreedyRebalance(Rebalancer):
         """The best move, and the best after it, and so on."""
         if situation.degraded:
             return []
-        plan = Plan(situation, self.budget_bytes)
+        plan = Plan(situation, self.budget_bytes(situation))
         mean = plan.mean
         left_bytes = self.misplaced * float(situation.view.used_bytes[plan.members].sum())
+        # A share that is smaller than a chunk allows one move at a time.
+        left_bytes = max(left_bytes, int(situation.lengths.max(initial=0)))
         left_bytes -= sum(move.size_bytes for move in situation.moves)
         while True:
             move = self._best(plan, mean, left_bytes)

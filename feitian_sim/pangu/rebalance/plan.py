@@ -13,7 +13,7 @@ _LOOK_AT_MOST = 64
 
 
 class Plan:
-    """Moves, each checked for the placement rule, room, and what its two servers can move in one interval."""
+    """Moves, each checked for the placement rule, room, and what its two servers can start in one interval."""
 
     def __init__(self, situation: Situation, budget_bytes: int) -> None:
         self._situation = situation

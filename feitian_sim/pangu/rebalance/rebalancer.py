@@ -123,10 +123,14 @@ class Rebalancer(StrictModel):
         """Whether it ever plans moves; if not, the master never asks it."""
         return True
 
-    @property
-    def budget_bytes(self) -> int:
-        """Bytes that one server can move within an interval: more need not be planned."""
-        return self.bandwidth * self.interval // (8 * SECOND)
+    def budget_bytes(self, situation: Situation) -> int:
+        """Bytes of the moves that one server can start within an interval: more need not be planned.
+
+        These are the bytes that its bandwidth carries in an interval, plus one move per slot that continues into later
+        intervals. The budget only bounds the size of a plan; the slots and their rate enforce the bandwidth.
+        """
+        largest_bytes = int(situation.lengths.max(initial=0))
+        return self.bandwidth * self.interval // (8 * SECOND) + self.per_server * largest_bytes
 
 
 def keeps_rule(policy: PlacementPolicy, view: ClusterView, before: Sequence[int], after: Sequence[int]) -> bool:

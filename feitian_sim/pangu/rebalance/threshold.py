@@ -30,7 +30,7 @@ class ThresholdRebalance(Rebalancer):
 
     def plan(self, situation: Situation) -> list[Move]:
         """Pairs of servers in HDFS's order, each with as many chunks as bring one of them to the mean."""
-        plan = Plan(situation, self.budget_bytes)
+        plan = Plan(situation, self.budget_bytes(situation))
         mean, ratios = plan.mean, plan.ratios()
         ascending = plan.by_ratio()
         descending = ascending[::-1]

@@ -33,7 +33,7 @@ class TwoChoicesRebalance(Rebalancer):
 
     def plan(self, situation: Situation) -> list[Move]:
         """Draw until no server is over-full, or nothing was found for some time."""
-        plan = Plan(situation, self.budget_bytes)
+        plan = Plan(situation, self.budget_bytes(situation))
         level, failures = plan.mean + self.threshold, 0
         while failures < _TRIES:
             ratios = plan.ratios()
