@@ -52,14 +52,19 @@ class InstancePacking:
         path = context.data_file(config.file)
         self._requests = read_requests(config.format, path, keep_going=config.on_bad_row == "drop").requests
         own = context.programs.get(key_of(config.policy))
-        self._hosts = HostTable(config.oversubscription)
+        self._hosts = HostTable(config.oversubscription, context.stream(self.name, "placer", "ties"))
         if config.hosts is None:
-            for machine in context.datacenter.machines:
-                self._hosts.add(machine.name, machine.rack_name, _capacity(machine.config))
+            hosts = [(machine.name, machine.rack_name, machine.config) for machine in context.datacenter.machines]
         else:
-            common = context.datacenter.config.machine
-            for number, listed in enumerate(read_machines(context.data_file(config.hosts), common)):
-                self._hosts.add(listed.label or f"host-{number}", "", _capacity(listed.machine))
+            listed = read_machines(context.data_file(config.hosts), context.datacenter.config.machine)
+            hosts = [(host.label or f"host-{number}", "", host.machine) for number, host in enumerate(listed)]
+        # Names may follow the position in the list. Hosts of one capacity are interchangeable, so that is the identity.
+        counts: Counter[str] = Counter()
+        for name, rack, machine_config in hosts:
+            capacity = _capacity(machine_config)
+            kind = f"{capacity.millicores}/{capacity.memory_bytes}/{capacity.gpus}/{capacity.gpu_model}"
+            counts[kind] += 1
+            self._hosts.add(name, rack, capacity, identity=f"{kind}#{counts[kind]}")
         self._instances = [0] * len(self._hosts)
         self._placer = Placer(
             self._hosts,

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Literal
 
-from feitian_sim.fuxi.scheduler.free_index import Shape, next_machine
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice
+from feitian_sim.fuxi.scheduler.free_index import Shape
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
 
 
 class PackChoice(MachineChoice):
@@ -15,9 +15,10 @@ class PackChoice(MachineChoice):
     kind: Literal["pack"] = "pack"
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """The first among the fullest."""
+        """Among the fullest, the machine that was chosen last; otherwise a drawn one."""
         for level in cluster.index.levels:
             fullest = candidates & level
             if fullest:
-                return next_machine(fullest, 0)
+                has_latest = cluster.latest >= 0 and fullest >> cluster.latest & 1
+                return cluster.latest if has_latest else drawn_machine(fullest, cluster.stream)
         raise AssertionError("every machine stands on a level")

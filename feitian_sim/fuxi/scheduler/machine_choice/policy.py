@@ -8,6 +8,7 @@ each level of free share. It names one of them and how many units it puts there 
 from __future__ import annotations
 
 from abc import abstractmethod
+from bisect import bisect_left
 from typing import Protocol
 
 from feitian_sim.fuxi.scheduler.free_index import FreeIndex, Shape
@@ -40,6 +41,12 @@ class MachineChoice(StrictModel):
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
         """The number of units, up to the ``fit`` that have room, that go there before a machine is chosen again."""
         return fit
+
+
+def drawn_machine(machines: int, stream: Stream) -> int:
+    """A machine of a set that is not empty, each equally likely wherever it is in the cluster's list."""
+    rank = stream.integer(machines.bit_count())
+    return bisect_left(range(machines.bit_length()), -rank, key=lambda machine: -(machines >> machine + 1).bit_count())
 
 
 def chosen(policy: MachineChoice, cluster: Cluster, candidates: int, shape: Shape) -> int:

@@ -4,19 +4,20 @@ from __future__ import annotations
 
 from typing import Literal
 
-from feitian_sim.fuxi.scheduler.free_index import Shape, next_machine
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice
+from feitian_sim.fuxi.scheduler.free_index import Shape
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
 
 
 class RandomChoice(MachineChoice):
-    """The first machine with room from a drawn one on, a unit at a time: close to uniform while many have room; the
-    yardstick of the others. Large machines get no more than small ones while both have room."""
+    """Any machine with room, each equally likely, a unit at a time: the yardstick of the others.
+
+    Large machines get no more than small ones while both have room."""
 
     kind: Literal["random"] = "random"
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
-        """The first machine with room, from a drawn one on."""
-        return next_machine(candidates, cluster.stream.integer(len(cluster.index.bits)))
+        """A drawn machine with room."""
+        return drawn_machine(candidates, cluster.stream)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
         """One, then another draw."""

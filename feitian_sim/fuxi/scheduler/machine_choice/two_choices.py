@@ -6,8 +6,8 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.fuxi.scheduler.free_index import Shape, next_machine
-from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice
+from feitian_sim.fuxi.scheduler.free_index import Shape
+from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineChoice, drawn_machine
 
 
 class TwoChoicesChoice(MachineChoice):
@@ -25,8 +25,7 @@ class TwoChoicesChoice(MachineChoice):
 
     def choose(self, cluster: Cluster, candidates: int, shape: Shape) -> int:
         """The emptiest of those drawn, the first drawn among equals."""
-        count = len(cluster.index.bits)
-        drawn = [next_machine(candidates, cluster.stream.integer(count)) for _ in range(self.choices)]
+        drawn = [drawn_machine(candidates, cluster.stream) for _ in range(self.choices)]
         return max(drawn, key=cluster.index.level)
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:

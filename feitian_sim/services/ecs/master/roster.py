@@ -61,7 +61,7 @@ class Roster:
     ) -> None:
         self._machines = machines
         self._names = tuple(machines)
-        self._table = HostTable(config.oversubscription)
+        self._table = HostTable(config.oversubscription, stream.child("ties"))
         self._placer = Placer(self._table, policy, stream)
         self._detector = FailureDetector(len(machines), config.timeout, _SCAN_NS, now_ns)
         # No two terms have a session in common.

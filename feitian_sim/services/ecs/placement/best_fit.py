@@ -19,4 +19,4 @@ class BestFit(ResourcePolicy):
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """The allowed host with the least free. The instance takes the same from each, so it makes no difference."""
-        return lowest(self.free_share(hosts), allowed)
+        return lowest(hosts, self.free_share(hosts), allowed)

@@ -21,4 +21,4 @@ class DotProduct(ResourcePolicy):
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """The allowed host with the smallest product."""
         product = self.free_share(hosts, (need.millicores, need.memory_bytes, need.gpu_thousandths))
-        return lowest(-points(1 - product / len(self.resources)), allowed)
+        return lowest(hosts, -points(1 - product / len(self.resources)), allowed)

@@ -45,15 +45,15 @@ class FragmentationGradientDescent(HostPolicy):
     )
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the highest score. Without GPUs all hosts are equal, and the first is taken."""
+        """The allowed host with the highest score. Without GPUs all hosts tie."""
         if not len(hosts.cards):
-            return lowest(np.zeros(len(hosts)), allowed)
+            return lowest(hosts, np.zeros(len(hosts)), allowed)
 
         def score(some: Integers) -> Floats:
             growth = self._growth(hosts, need, some).min(axis=0)
             return -points(1 / (1 + portable_math.exps(np.clip(growth, -_SURE, _SURE))))
 
-        return lowest(hosts.scored((self.coverage, need), allowed, score), allowed)
+        return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
     def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """The card with which the fragmentation grows least."""

@@ -12,7 +12,7 @@ from typing import Any, cast
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel import record
+from feitian_sim.kernel import Stream, record
 from feitian_sim.services.ecs.placement.needs import ExpectedNeeds, Need
 
 Integers = npt.NDArray[np.int64]
@@ -25,8 +25,10 @@ CPU, MEMORY, GPU = range(3)
 #: A whole GPU in thousandths.
 WHOLE_CARD = 1000
 #: Rows of the table before those of the cards.
-_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _CARDS = range(6, 13)
+_RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _CARDS = range(6, 14)
 _FEWEST_COLUMNS = 64
+#: Number of distinct values of a uniform draw.
+_RANKS = 1 << 53
 #: Scores that are remembered, each for all hosts.
 _MOST_SCORES = 512
 
@@ -52,10 +54,12 @@ class Taken:
 class HostTable:
     """Host table: hosts by index, with their racks, capacities and free resources.
 
-    ``oversubscription``: virtual processors for each core.
+    ``oversubscription``: virtual processors for each core. ``ties``: the stream from which each host's :attr:`rank` is
+    drawn; without it, hosts rank in the order in which they were added.
     """
 
-    def __init__(self, oversubscription: float = 1.0) -> None:
+    def __init__(self, oversubscription: float = 1.0, ties: Stream | None = None) -> None:
+        self._ties = ties
         self.oversubscription = oversubscription
         self.names: list[str] = []
         self.racks: list[str] = []
@@ -84,12 +88,17 @@ class HostTable:
         #: Free thousandths of the emptiest card, and number of cards that are wholly free.
         self.largest_share: Integers = shown[_LARGEST]
         self.whole_cards: Integers = shown[_WHOLE]
+        #: Of hosts with equal scores, policies take the one with the lowest rank.
+        self.rank: Integers = shown[_RANK]
         self._model: Integers = shown[_MODEL]
         self._open: Integers = shown[_OPEN]
         self._changed: Integers = shown[_CHANGED]
 
-    def add(self, name: str, rack: str, capacity: Capacity) -> int:
-        """Add a host; its index, which it keeps. Raises ValueError for a name that is there already."""
+    def add(self, name: str, rack: str, capacity: Capacity, identity: str = "") -> int:
+        """Add a host; its index, which it keeps. Raises ValueError for a name that is there already.
+
+        ``identity``: the key of the draw of its rank; by default its name.
+        """
         if name in self._index:
             raise ValueError(f"there is a host {name} already: restore it")
         index = self._index[name] = len(self.names)
@@ -110,6 +119,7 @@ class HostTable:
         self.free[:, index] = self.capacity[:, index] = amounts
         self.cards[: capacity.gpus, index] = WHOLE_CARD
         self.rack[index] = self.racks.index(rack)
+        self.rank[index] = index if self._ties is None else self._ties.child(identity or name).integer(_RANKS)
         self._model[index] = self._models.setdefault(capacity.gpu_model, len(self._models))
         self.restore(index)
         self._count_cards(index)

@@ -57,16 +57,23 @@ class ResourcePolicy(HostPolicy):
 def points(scores: Floats) -> Floats:
     """Scores between 0 and 1 as whole points from 0 to 100, as Kubernetes schedulers compare them.
 
-    The first of equal hosts is taken. So instances that would do nearly as well anywhere are packed together, and the
-    other hosts stay whole.
+    Ties always go to the same host (see :func:`lowest`), whereas Kubernetes draws for each pod. So instances that would
+    do nearly as well anywhere are packed together, and the other hosts stay whole.
     """
     return np.floor(100 * scores)
 
 
-def lowest(scores: Floats, allowed: Mask) -> int:
-    """The first of the allowed hosts with the lowest score; -1 when none is allowed."""
+def lowest(hosts: HostTable, scores: Floats, allowed: Mask) -> int:
+    """The allowed host with the lowest score; -1 when none is allowed.
+
+    Ties go to the lowest :attr:`HostTable.rank`, a seeded draw, so the order of a host list does not affect the result.
+    """
     candidates = np.flatnonzero(allowed)
-    return int(candidates[np.argmin(scores[candidates])]) if len(candidates) else -1
+    if not len(candidates):
+        return -1
+    candidate_scores = scores[candidates]
+    tied = candidates[candidate_scores == candidate_scores.min()]
+    return int(tied[np.argmin(hosts.rank[tied])])
 
 
 def chosen(policy: HostPolicy, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:

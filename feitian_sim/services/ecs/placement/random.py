@@ -20,9 +20,12 @@ class RandomFit(HostPolicy):
     kind: Literal["random"] = "random"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The host at a drawn place among the allowed ones."""
+        """The host at a drawn place among the allowed ones, in the order of their ranks."""
         candidates = np.flatnonzero(allowed)
-        return int(candidates[int(uniform * len(candidates))]) if len(candidates) else -1
+        if not len(candidates):
+            return -1
+        place = int(uniform * len(candidates))
+        return int(candidates[np.argpartition(hosts.rank[candidates], place)[place]])
 
     def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
         """Any card that has room. The draw chose the host by its leading digits; the next ones choose the card."""

@@ -19,4 +19,4 @@ class WorstFit(ResourcePolicy):
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
         """The allowed host with the most free."""
-        return lowest(-self.free_share(hosts), allowed)
+        return lowest(hosts, -self.free_share(hosts), allowed)
