@@ -25,15 +25,18 @@ class DayuClient:
         self._masters = tuple(masters)
         self._address = self._masters[0]
 
-    def ask_leader(self, message: object, done: Callable[[Any], object]) -> None:
-        """Send an order or a question until the leader has answered it; ``done(reply)``."""
+    def ask_leader(self, message: object, done: Callable[[Any], object], *, is_redirected: bool = False) -> None:
+        """Send an order or a question until the leader has answered it; ``done(reply)``.
+
+        Only one redirect in a row is followed without a pause: during an election, masters may name each other.
+        """
 
         def replied(reply: Any) -> None:
             if not isinstance(reply, Elsewhere):
                 done(reply)
-            elif reply.address and reply.address != self._address:
+            elif reply.address and reply.address != self._address and not is_redirected:
                 self._address = reply.address
-                self.ask_leader(message, done)
+                self.ask_leader(message, done, is_redirected=True)
             else:
                 self._try_next(partial(self.ask_leader, message, done))
 

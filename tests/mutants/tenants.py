@@ -106,7 +106,7 @@ MUTANTS: tuple[Mutant, ...] = (
         "generic",
         ("TN4",),
         "instances",
-        edit(Controller._move_next, "self._process.owner.call_later(0, go_on)", "None"),
+        edit(Controller._move_next, "self._process.owner.call_later(_RETRY_NS if error else 0, go_on)", "None"),
     ),
     _m(
         410,

@@ -206,6 +206,8 @@ class ServiceMaster:
         if not worker.serves:
             self._is_calm = False
             worker.serves = worker.dirty = True
+        if worker.is_behind:
+            worker.dirty = True
         self._loads(message)
         self.heard(worker.number, message.holds, now_ns)
         return Renewed(self.assignment.attempt, worker.sent, self._config.lease)
@@ -243,8 +245,9 @@ class ServiceMaster:
             # Its parents, if it was just made of them, are still being unloaded.
             if not any(one in has for one in (partition, *assignment.rows[partition].parents)):
                 self._hand_over(partition, now_ns, "moved")
-        # If its lease had run out meanwhile, it has not taken what it was told to.
-        worker.dirty = any(has.get(row.partition) != row.token for row in assignment.for_worker(worker.number))
+        # If its lease had run out meanwhile, it has not taken what it was told to. It cannot do so before it renews the
+        # lease, so the Hold is resent then.
+        worker.is_behind = any(has.get(row.partition) != row.token for row in assignment.for_worker(worker.number))
 
     def hold_again(self, number: int, sent: int, now_ns: int) -> None:
         """A worker did not answer: send its partitions again."""
@@ -439,7 +442,7 @@ class ServiceMaster:
             self._drain(now_ns)
         for worker in self.pool.workers.values():
             if worker.dirty and worker.serves:
-                worker.dirty = False
+                worker.dirty = worker.is_behind = False
                 worker.sent += 1
                 rows = self.assignment.for_worker(worker.number)
                 self.pool.effects.holds.append(HoldOrder(worker.number, worker.machine, worker.sent, rows))

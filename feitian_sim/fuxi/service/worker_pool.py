@@ -17,7 +17,8 @@ class Worker:
     """One worker, from the order to start it until it has certainly ended. Times are by the master's clock."""
 
     __slots__ = (
-        "dirty", "draining", "has", "holds", "machine", "number", "ready", "revoked", "role", "sent", "serves", "until_ns"
+        "dirty", "draining", "has", "holds", "is_behind", "machine", "number", "ready", "revoked", "role", "sent",
+        "serves", "until_ns",
     )  # fmt: skip
 
     def __init__(self, number: int, role: int, machine: str) -> None:
@@ -35,6 +36,8 @@ class Worker:
         #: The number of the last Hold for it, and whether it needs a new one.
         self.sent = 0
         self.dirty = False
+        #: Whether it received the last Hold without taking its partitions, as it does while it has no lease.
+        self.is_behind = False
         #: Its last report, and the partitions in it with their tokens.
         self.holds: Holds | None = None
         self.has: dict[int, int] = {}

@@ -128,6 +128,13 @@ class Drains:
         free_bytes = np.minimum(view.capacity_bytes - view.used_bytes, self._context.config.chunk_size)
         return Conditions(chunks, locations.rows(chunks), np.where(view.alive & view.accepting, free_bytes, -1))
 
+    def move_failed(self, server: int, now_ns: int) -> None:
+        """A move away from a server has failed: pause before the next round, which would repeat it."""
+        drain = self._drains.get(server)
+        if drain is not None:
+            drain.progress = False
+            drain.next_ns = now_ns + self._retry_ns
+
     def is_empty(self, drain: Drain) -> bool:
         """Whether no replica is left on the server, or on its way there."""
         view = self._context.view

@@ -245,6 +245,8 @@ class Migration:
         effects = self._context.clone_without_use(running.move.target, asked.chunk, reply, now_ns)
         reason = reply.reason if isinstance(reply, CloneFailed) else "no answer" if reply is None else "out of date"
         effects.append(self._failed(running, reason))
+        if running.why == "drain":
+            self._drains.move_failed(running.move.source, now_ns)
         if isinstance(reply, CloneFailed) and reply.source_damaged:
             target = self._name(running.move.target)
             effects += self._replicas.damaged(asked.chunk, running.reader, target, now_ns)

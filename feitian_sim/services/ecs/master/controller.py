@@ -521,7 +521,7 @@ class Controller:
             if instance.host != host.name or name in self._moving:
                 continue
             try:
-                self.migrate(instance, "", lambda _: self._process.owner.call_later(0, go_on))
+                self.migrate(instance, "", lambda error: self._process.owner.call_later(_RETRY_NS if error else 0, go_on))
             except EcsError:
                 continue
             return
