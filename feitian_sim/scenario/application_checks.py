@@ -55,6 +55,23 @@ def releases_begin_in_time(draft: Draft) -> Iterator[Problem]:
                 )
 
 
+def releases_get_requests(draft: Draft) -> Iterator[Problem]:
+    """Warning: a version with errors is released to an application without users, so ``rollout.errors`` cannot act."""
+    ace = draft.scenario.ace
+    if ace is None or not draft.sound(("ace",), ("load",)):
+        return
+    loaded = {load.application for _, load in draft.items("load") if isinstance(load, WebLoad)}
+    for number, application in enumerate(ace.applications):
+        released = {order.version for order in application.releases}
+        for place, version in enumerate(application.versions):
+            if version.errors and version.version in released and application.name not in loaded:
+                message = (
+                    f"no load sends requests to {application.name}, so rollout.errors cannot roll this version back: "
+                    "add a load of kind web"
+                )
+                yield draft.problem(("ace", "applications", number, "versions", place, "errors"), message)
+
+
 def _steps(draft: Draft, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
     """What a page uses is there, with a key or rows that fit."""
     scenario = draft.scenario

@@ -19,7 +19,7 @@ ace:
       pages:
         read: {steps: [{kind: compute, time: {kind: exponential, mean: 15ms}}]}
         buy: {steps: [{kind: compute, time: {kind: exponential, mean: 30ms}}], sends: true}
-      scale: {min: 2, max: 4, cpu: 15%, cool_down_out: 1s, cool_down_in: 2s}
+      scale: {min: 2, max: 4, cpu: 15%, cool_down_out: 1s, cool_down_in: 2s, metric_window: 0s}
       versions:
         - {version: '1.0', start: 100ms}
         - {version: '1.1', start: 300ms, slower: 1.5}

@@ -87,7 +87,7 @@ class RoutingConfig(StrictModel):
     retry_budget: Ratio = Field(
         default=0.2,
         description="Share of the requests that may be sent again, so that retries do not add to an overload (ratio); "
-        "default 20%. Ten may be saved up. Source: RetryBudget of Finagle.",
+        "default 20%. Ten may be saved up. Source: the share in Finagle's RetryBudget.",
     )
     reload: Duration = Field(
         default=written("1s"),
@@ -126,8 +126,13 @@ class ScaleConfig(StrictModel):
     )
     cool_down_in: Duration = Field(
         default=written("5m"),
-        description="Time after any change until instances are taken away, in time units; default 5m. Source: downscale "
-        "stabilization of Kubernetes.",
+        description="Instances are removed only down to the highest number that the load needed within this time, in "
+        "time units; default 5m. Source: the downscale stabilization window of Kubernetes.",
+    )
+    metric_window: Duration = Field(
+        default=written("15s"),
+        description="Shortest time over which cpu and requests are averaged, in time units; default 15s. Source: "
+        "--metric-resolution in the manifest of Kubernetes' metrics-server.",
     )
     at_once: bool = Field(
         default=False,
@@ -171,12 +176,13 @@ class RolloutConfig(StrictModel):
         gt=0,
         description="A version of which no further instance gets healthy for so long is taken back, and an instance that "
         "is unhealthy for so long is replaced; in time units; default 5m. Source: progressDeadlineSeconds of Kubernetes, "
-        "10m.",
+        "10m, which only reports the failure.",
     )
     errors: Ratio = Field(
         default=0.05,
         description="A version is taken back if it answers so many more of its requests with an error than the one "
-        "before (ratio); default 5%. Source: own assumption.",
+        "before (ratio); default 5%. If the application has traffic, a release ends only after the version has answered "
+        "20 requests, or after healthy_within. Source: own assumption.",
     )
 
 

@@ -156,3 +156,18 @@ def test_an_application_without_a_healthy_instance_is_said_at_the_end():
             probe()
     (found,) = stalled(Tables(bench.tables.columns, duration_s=200))
     assert (found.what, found.why) == ("application (app)", "its instances do not pass their health checks")
+
+
+def test_a_release_with_little_traffic_stays_open_until_its_errors_are_known():
+    """One request in 4 s: both instances are replaced long before the 20 requests that evaluate a version."""
+    bench = AceBench(
+        instances=2,
+        versions=[{"version": "1.0", "start": "1s"}, {"version": "1.1", "start": "1s", "errors": 1}],
+        releases=[{"at": "25s", "version": "1.1"}],
+        rollout={"soak": "1s", "drain": "1s", "healthy_within": "40s"},
+    )
+    bench.run(10)
+    bench.ask_steadily(0.25, 120)
+    bench.run(120)
+    assert [fact["outcome"] for fact in bench.facts("ace.release_ended")] == ["rolled-back"]
+    assert versions_of(bench) == {"1.0": 2}

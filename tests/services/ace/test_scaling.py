@@ -37,7 +37,7 @@ def test_an_application_grows_with_its_load_and_shrinks_again():
         scale={"min": 2, "max": 6, "requests": "10/s", "cool_down_out": "10s", "cool_down_in": "30s"},
     )
     bench.run(8)
-    bench.ask_steadily(50, 60)
+    bench.ask_steadily(48, 60)
     bench.run(30)
     assert len(bench.keeper.record.staying) == 5
     bench.run(100)

@@ -19,7 +19,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.records import AppInstance, Application, packed
-from feitian_sim.services.ace.control.rolling import Answers, fault_of, is_complete, next_step
+from feitian_sim.services.ace.control.rolling import MIN_REQUESTS, Answers, fault_of, is_complete, next_step
 from feitian_sim.services.ace.control.scaling import Load, Scaler
 from feitian_sim.services.ace.facts import (
     InstanceLeaving,
@@ -58,7 +58,7 @@ class Keeper:
         self._report_ns = report_ns
         self._lost = lost
         self.fleet: Fleet
-        self._scaler = Scaler(config.scale) if config.scale is not None else None
+        self._scaler = Scaler(config.scale, _MISSED * report_ns) if config.scale is not None else None
         # The last report of each router, and when it came.
         self._reports: dict[str, tuple[int, m.PoolReport]] = {}
         # By the names of instances: since when each is as it is, healthy or not.
@@ -67,6 +67,8 @@ class Keeper:
         # Of the release that is under way: the answers by version, and when the last of its instances got healthy.
         self._answers: dict[str, Answers] = {}
         self._progress_ns = sim.now
+        # Whether routers have reported any request in this term.
+        self._has_traffic = False
         self._timer: Timer | None = None
         # Whether the record is being written, and whether it has changed since that began.
         self._is_writing = self._is_stale = False
@@ -150,6 +152,7 @@ class Keeper:
             answers = self._answers.setdefault(versions.get(target.address, ""), Answers())
             answers.requests += target.requests
             answers.errors += target.errors
+            self._has_traffic |= target.requests > 0
         self._judge_health()
         self._scale()
         self._look()
@@ -209,6 +212,9 @@ class Keeper:
         """Take the next step, and look again when time alone may change what it is."""
         rollout, now_ns = self.config.rollout, self._sim.now
         available = [name for name, since_ns in self._healthy_ns.items() if now_ns - since_ns >= rollout.soak]
+        if not self._heard():
+            # Without a live router, the recorded health is out of date.
+            available = []
         self._judge_release(available)
         self._replace_sick()
         while step := next_step(self.record, dict.fromkeys(available), self._in_flight(), rollout.surge):
@@ -239,12 +245,17 @@ class Keeper:
         if not record.released_ns:
             return
         new = self._answers.get(record.version, Answers())
-        fault = fault_of(new, self._answers.get(record.good, Answers()), rollout.errors)
+        is_late = self._sim.now - self._progress_ns >= rollout.healthy_within
+        fault = fault_of(new, self._answers.get(record.good, Answers()), rollout.errors, 1 if is_late else MIN_REQUESTS)
         if not fault and is_complete(record, available):
-            self._end_release("done", "")
+            is_unproven = new.requests < MIN_REQUESTS and record.version != record.good
+            if is_unproven and self._has_traffic and not is_late:
+                # The release stays open, so it can still be rolled back.
+                return
+            self._end_release("done", f"only {new.requests} requests tested it" if is_unproven else "")
             self._change(replace(record, good=record.version, released_ns=0))
             return
-        if not fault and self._sim.now - self._progress_ns >= rollout.healthy_within:
+        if not fault and is_late:
             fault = "it does not get healthy"
         # The way back to the last good version has no other way out.
         if fault and record.version != record.good:

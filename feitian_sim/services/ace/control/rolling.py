@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from feitian_sim.services.ace.control.records import AppInstance, Application
 
 #: A version is judged by its errors when it has answered so many requests.
-_LEAST_REQUESTS = 20
+MIN_REQUESTS = 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,8 +73,8 @@ class Answers:
         return self.errors / self.requests if self.requests else 0.0
 
 
-def fault_of(new: Answers, old: Answers, most: float) -> str:
+def fault_of(new: Answers, old: Answers, most: float, min_requests: int = MIN_REQUESTS) -> str:
     """What is wrong with the answers of a new version; empty if nothing is. ``most``: how much worse it may be."""
-    if new.requests < _LEAST_REQUESTS or new.errors_ratio <= old.errors_ratio + most:
+    if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + most:
         return ""
     return f"{new.errors} of its {new.requests} requests ended with an error"

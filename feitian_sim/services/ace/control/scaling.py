@@ -1,15 +1,18 @@
 """Scaling: how many instances an application needs for its load. Pure.
 
-The wanted number is the load of all instances over what each is to carry (target tracking). It stays while the difference
-is small, and for a while after each change: new instances must first take their share, and a pause in the load is not its
-end.
+Each report gives a recommendation: the load of all instances over what each is to carry (target tracking), or the current
+number if that is within the tolerance. Scale-in goes only to the highest recommendation of the last ``cool_down_in``
+(the downscale stabilization window). The number at the start counts as a recommendation, so scale-in always rests on a
+full window of evidence.
 
-Source: horizontal pod autoscaler of Kubernetes, "Algorithm details".
+Source: horizontal pod autoscaler of Kubernetes, "Algorithm details". Scale-out differs: Kubernetes limits the size of
+each step; here steps have any size and are ``cool_down_out`` apart.
 """
 
 from __future__ import annotations
 
 import math
+from collections import deque
 from dataclasses import dataclass
 
 from feitian_sim.services.ace.config import ScaleConfig
@@ -30,24 +33,39 @@ class Load:
 
 
 class Scaler:
-    """Scaling of one application."""
+    """Scaling of one application. ``silence_ns``: a gap between reports that is shorter than this is no outage."""
 
-    def __init__(self, config: ScaleConfig) -> None:
+    def __init__(self, config: ScaleConfig, silence_ns: int = 0) -> None:
         self._config = config
-        # When the number was last raised, and last changed.
-        self._raised_ns = self._changed_ns = -(1 << 62)
+        self._silence_ns = silence_ns
+        # When the number was last raised, and when the last report came.
+        self._raised_ns = self._reported_ns = -(1 << 62)
+        # Time and value of the recommendations in the window that no later one reaches; the highest is first.
+        self._recommendations: deque[tuple[int, int]] = deque()
 
     def wanted(self, now_ns: int, present: int, load: Load) -> int:
         """How many instances it is to have, of which it has ``present`` by now."""
         config = self._config
         needed = self._needed(present, load)
+        stabilized = self._stabilize(now_ns, present, needed)
         if needed > present and now_ns - self._raised_ns >= config.cool_down_out:
-            self._raised_ns = self._changed_ns = now_ns
+            self._raised_ns = now_ns
             return needed
-        if needed < present and now_ns - self._changed_ns >= config.cool_down_in:
-            self._changed_ns = now_ns
-            return needed
-        return present
+        return min(present, stabilized)
+
+    def _stabilize(self, now_ns: int, present: int, needed: int) -> int:
+        """Record a recommendation, and return the highest one in the window."""
+        window, window_ns = self._recommendations, self._config.cool_down_in
+        while window and now_ns - window[0][0] >= window_ns:
+            window.popleft()
+        if not window and window_ns and now_ns - self._reported_ns >= max(window_ns, self._silence_ns):
+            # The first report, or the first after an outage.
+            window.append((now_ns, present))
+        self._reported_ns = now_ns
+        while window and window[-1][1] <= needed:
+            window.pop()
+        window.append((now_ns, needed))
+        return window[0][1]
 
     def _needed(self, present: int, load: Load) -> int:
         config = self._config

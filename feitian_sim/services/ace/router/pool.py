@@ -21,18 +21,42 @@ from feitian_sim.services.ace.errors import BAD_GATEWAY, GATEWAY_TIMEOUT, PAGE_F
 from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, RequestSent
 from feitian_sim.services.ace.router.health import Health
 
-#: Retries that may be saved up. Source: RetryBudget of Finagle, 10 a second.
+#: Retries that may be saved up. Source: own assumption; Finagle's RetryBudget instead adds 10 every second.
 _MOST_RETRIES = 10.0
 #: Errors after which an instance has certainly not begun.
 _NOT_BEGUN = ("refused", "unavailable", "denied", "too-large")
 
 
+class WindowedRate:
+    """Rate of a counter, between its last sample and the newest one that is at least ``window_ns`` older."""
+
+    __slots__ = ("_samples", "_window_ns", "per_s")
+
+    def __init__(self, window_ns: int) -> None:
+        self._window_ns = window_ns
+        self._samples: deque[tuple[int, int]] = deque()
+        #: Increase per second; 0 before the second sample.
+        self.per_s = 0.0
+
+    def add(self, now_ns: int, total: int) -> None:
+        """Add a sample. A counter that has decreased was reset."""
+        samples = self._samples
+        if samples and total < samples[-1][1]:
+            samples.clear()
+        # Replies to periodic checks jitter, so 99 % of the window counts as all of it.
+        while len(samples) > 1 and now_ns - samples[1][0] >= self._window_ns * 99 // 100:
+            samples.popleft()
+        if samples and now_ns > samples[0][0]:
+            self.per_s = (total - samples[0][1]) * SECOND / (now_ns - samples[0][0])
+        samples.append((now_ns, total))
+
+
 class Target:
     """An instance as a router knows it. Counts are those since the last report."""
 
-    __slots__ = ("address", "busy_ns", "busy_ratio", "errors", "health", "in_flight", "is_known", "requests", "seen_ns")
+    __slots__ = ("address", "busy_ns", "errors", "health", "in_flight", "is_known", "requests")
 
-    def __init__(self, address: str, health: Health) -> None:
+    def __init__(self, address: str, health: Health, window_ns: int) -> None:
         self.address = address
         self.health = health
         self.in_flight = 0
@@ -40,10 +64,8 @@ class Target:
         self.errors = 0
         #: Whether it may get requests: it is in the list of instances.
         self.is_known = True
-        #: Share of its processors that it has used between the last two checks; its processor time at the last, and when
-        #: that was.
-        self.busy_ratio = 0.0
-        self.busy_ns = self.seen_ns = 0
+        #: Its processor time, as the health checks report it.
+        self.busy_ns = WindowedRate(window_ns)
 
 
 class Request:
@@ -89,9 +111,9 @@ class Pool:
         self._news: tuple[str, ...] | None = None
         #: Requests that have come, those that have ended, and those of them with an error of the server's side.
         self.begun = self.answered = self.failed = 0
-        # Those answered up to the last interval of reports, and their rate in it.
-        self._measured = 0
-        self._requests_per_s = 0.0
+        self._window_ns = config.scale.metric_window if config.scale is not None else 0
+        self._answers = WindowedRate(self._window_ns)
+        self.measure()
 
     # Instances
 
@@ -107,7 +129,7 @@ class Pool:
             self._targets.pop(address).is_known = False
         for address in addresses:
             if address not in self._targets:
-                target = self._targets[address] = Target(address, Health(self._routing.health))
+                target = self._targets[address] = Target(address, Health(self._routing.health), self._window_ns)
                 self._check(target)
         self._changed()
 
@@ -123,10 +145,7 @@ class Pool:
     def _checked(self, target: Target, reply: m.Checked | None) -> None:
         ok = reply is not None and reply.is_healthy
         if reply is not None:
-            if target.seen_ns:
-                span_ns = self._sim.now - target.seen_ns
-                target.busy_ratio = (reply.busy_ns - target.busy_ns) / (span_ns * self._cores)
-            target.busy_ns, target.seen_ns = reply.busy_ns, self._sim.now
+            target.busy_ns.add(self._sim.now, reply.busy_ns)
         if self._sim.facts.wants(HealthChecked):
             health = self._routing.health
             router = self._endpoint.address
@@ -272,16 +291,16 @@ class Pool:
 
     # Reports
 
-    def measure(self, span_ns: int) -> None:
+    def measure(self) -> None:
         """An interval of reports is over."""
-        self._requests_per_s = (self.answered - self._measured) * SECOND / span_ns
-        self._measured = self.answered
+        self._answers.add(self._sim.now, self.answered)
 
     def report(self) -> m.PoolReport:
         """What has happened since the last report."""
         found = []
         for target in self._targets.values():
             counts = target.in_flight, target.requests, target.errors
-            found.append(m.TargetReport(target.address, target.health.is_healthy, *counts, target.busy_ratio))
+            busy_ratio = target.busy_ns.per_s / (SECOND * self._cores)
+            found.append(m.TargetReport(target.address, target.health.is_healthy, *counts, busy_ratio))
             target.requests = target.errors = 0
-        return m.PoolReport(self._config.name, self.in_flight, self._requests_per_s, tuple(found))
+        return m.PoolReport(self._config.name, self.in_flight, self._answers.per_s, tuple(found))

@@ -101,7 +101,7 @@ class Router:
     def _measure(self) -> None:
         """Report at each interval, also if nothing has changed."""
         for pool in self.pools.values():
-            pool.measure(self._report_ns)
+            pool.measure()
         self.process.later(self._report_ns, self._measure)
         self._report()
 
