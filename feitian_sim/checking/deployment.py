@@ -213,7 +213,7 @@ class GatesAreKept(Invariant):
         super().__init__()
         self._installed = installed
         self._ordered: dict[tuple[int, int], Any] = {}
-        # The machines of each batch that were away when it was ordered: it does not wait for their soak.
+        # The machines of each batch that were away when it was ordered, or since: it does not wait for their soak.
         self._away: dict[tuple[int, int], list[str]] = {}
         # Whether the operator has opened the gate.
         self._is_opened = False
@@ -233,6 +233,11 @@ class GatesAreKept(Invariant):
     def _done(self, now_ns: int, fact: Any) -> None:
         if fact.role == _CHUNK_SERVER and not fact.error and fact.machine in self._unregistered:
             self.broken(now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it")
+
+    @on("dayu.node_away")
+    def _left(self, now_ns: int, fact: Any) -> None:
+        if self._away:
+            self._away[next(reversed(self._away))].append(fact.machine)
 
     @on("dayu.gate_judged")
     def _judged(self, now_ns: int, fact: Any) -> None:

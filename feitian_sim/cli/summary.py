@@ -25,6 +25,7 @@ _FAILED = "ODPS-"
 _SPREAD = ("p50", "p95", "max", "open")
 #: Subsystems in order: what users notice first, what happened to the cluster last.
 _PARTS = (
+    "dayu",
     "ace",
     "rds",
     "ecs",

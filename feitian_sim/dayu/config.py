@@ -50,12 +50,13 @@ class CareConfig(StrictModel):
     canary: int = Field(
         default=1,
         ge=0,
-        description="Machines of each role that get a new version first; default 1. Source: own assumption, the least "
-        "that shows anything.",
+        description="Machines of each role that get a new version first; default 1. Others replace those that are "
+        "unreachable or out of service. Source: own assumption, the least that shows anything.",
     )
     canary_for: Duration = Field(
         default=written("5m"),
-        description="How long they run it before the gate opens, in time units; default 5m. Source: own assumption.",
+        description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
+        "time units; default 5m. Source: own assumption.",
     )
     batch: Ratio = Field(
         default=0.1,
@@ -81,8 +82,9 @@ class CareConfig(StrictModel):
     )
     on_alarm: Literal["rollback", "pause", "stop"] = Field(
         default="rollback",
-        description="What happens when a gate finds an alarm, or a process that does not start: the versions from before "
-        "come back, the rollout waits for the operator, or it ends where it is; default rollback.",
+        description="What happens when a gate finds an alarm, or a process that does not start or keep serving, or no "
+        "machine to be the canary: the versions from before come back, the rollout waits for the operator, or it ends "
+        "where it is; default rollback.",
     )
 
 

@@ -8,6 +8,7 @@ and again and again when it does not answer. So machines that were away catch up
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from typing import Protocol
 
@@ -19,11 +20,12 @@ from feitian_sim.dayu.database import (
     NoteInstalled,
     OrderBatch,
     PassGate,
+    ReplaceCanary,
     Rollout,
     Steer,
 )
-from feitian_sim.dayu.facts import BatchWaits, GateJudged, GateWaits
-from feitian_sim.dayu.gates import Gate
+from feitian_sim.dayu.facts import BatchWaits, GateBlocked, GateJudged, GateWaits
+from feitian_sim.dayu.gates import Evidence, Gate, Soak, concerning
 from feitian_sim.dayu.messages import Action, AskProcess, Install, InstallEnded, ProcessState
 from feitian_sim.dayu.moves import MachineMoves, Operators
 from feitian_sim.dayu.plan import PACKAGE, Role, most_at_once
@@ -33,7 +35,7 @@ from feitian_sim.kernel import HOUR, SECOND
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
-from feitian_sim.shennong.alarms import Alarm
+from feitian_sim.shennong.messages import AlarmsFiring
 
 _ASK_NS = 2 * SECOND
 #: How often Shennong is asked for alarms while a batch runs its new version.
@@ -125,10 +127,15 @@ class Controller:
     # The next batch
 
     def _choose(self, rollout: Rollout) -> None:
-        """Order the batch. Of a group, the leader comes last. A server that does not serve comes first."""
-        batch, place = rollout.batch, rollout.place
+        """Order the batch. Of a group, the leader comes last. A server that does not serve comes first, but a canary is
+        a machine that answers and is in service."""
+        batch, place, database = rollout.batch, rollout.place, self._database
         if batch.count == len(batch.machines):
-            self._order(rollout, batch.machines)
+            lost = tuple([name for name in batch.machines if batch.is_canary and not database.is_in_service(name)])
+            if lost and (spares := database.spare_canaries(len(lost))):
+                self._log.propose(ReplaceCanary(rollout.number, place, lost, spares), self._canary_replaced)
+            else:
+                self._order(rollout, batch.machines)
             return
         role = self._database.role(batch.role)
 
@@ -136,9 +143,16 @@ class Controller:
             if self._is_at(rollout, place):
                 old = [one for one in batch.machines if self._database.wanted(one, role.name) != batch.version]
                 old.sort(key=lambda machine: (states[machine].serves, states[machine].leads))
+                if rollout.verified_role != role.name and not rollout.back_because:
+                    old.sort(key=lambda machine: states[machine] is _SILENT or not database.is_in_service(machine))
                 self._order(rollout, tuple(old[: batch.count]))
 
         self._ask_all(role, heard)
+
+    def _canary_replaced(self, refusal: str) -> None:
+        if not refusal:
+            self._begun = None
+            self.look()
 
     def _ask_all(self, role: Role, then: Callable[[dict[str, ProcessState]], object]) -> None:
         """Ask all machines of a role for its processes. One that does not answer does not serve."""
@@ -311,34 +325,77 @@ class Controller:
     # Gates
 
     def _soak(self, rollout: Rollout) -> None:
-        """The batch is done. If it has a gate, ask Shennong until its time is over, or an alarm speaks against it."""
-        batch = rollout.batch
+        """The batch is done. If it has a gate, poll its processes and Shennong until there is evidence either way."""
+        batch, place, database = rollout.batch, rollout.place, self._database
         if not batch.soak_ns or rollout.back_because:
-            self._pass(rollout, rollout.place, asked=False)
+            self._pass(rollout, place, asked=False)
+        elif all(machine in database.away or database.is_off(machine) for machine in rollout.ordered):
+            self._batch_lost(rollout, place)
         else:
-            self._ask_later(rollout, rollout.place, self._sim.now + batch.soak_ns)
+            soak = Soak(self._testers(rollout), batch.soak_ns, self._config.patience, self._sim.now)
+            self._process.later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
 
-    def _ask_later(self, rollout: Rollout, place: int, until_ns: int) -> None:
-        """An alarm may be over before the time is: few use a server that fails."""
-        self._process.later(min(_ALARMS_NS, until_ns - self._sim.now), self._ask, rollout, place, until_ns)
+    def _testers(self, rollout: Rollout) -> tuple[str, ...]:
+        """The machines of the batch that are in service and have installed its version."""
+        batch, database = rollout.batch, self._database
+        installed = [machine for machine in rollout.ordered if database.installed(machine, batch.role) == batch.version]
+        return tuple([machine for machine in installed if database.is_in_service(machine)])
 
     def _goes_on_at(self, rollout: Rollout, place: int) -> bool:
         """Whether the rollout is still at this batch, and not on its way back."""
         now = self._database.rollout
         return self._is_at(rollout, place) and now is not None and not now.back_because
 
-    def _ask(self, rollout: Rollout, place: int, until_ns: int) -> None:
-        if self._goes_on_at(rollout, place):
-            touched = dict.fromkeys([one for past in (*rollout.past, rollout.ordered) for one in past])
-            judge = partial(self._judge, rollout, place, until_ns)
-            needed = partial(self._goes_on_at, rollout, place)
-            self._gate.ask(self._process.owner, rollout.batch.role, touched, rollout.began_ns, judge, needed)
+    def _poll(self, rollout: Rollout, place: int, soak: Soak, reported: str) -> None:
+        """Poll throughout the soak, since an alarm may end early: few use a server that fails.
 
-    def _judge(self, rollout: Rollout, place: int, until_ns: int, alarms: list[Alarm]) -> None:
-        if not alarms and self._sim.now < until_ns:
-            self._ask_later(rollout, place, until_ns)
+        ``reported``: the reason of the last :class:`GateBlocked` of this gate.
+        """
+        is_needed = partial(self._goes_on_at, rollout, place)
+        if not is_needed():
             return
-        self._decide(rollout, place, ", ".join(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
+        role, machines = rollout.batch.role, self._testers(rollout)
+
+        def monitored(reply: AlarmsFiring) -> None:
+            if not is_needed():
+                return
+            touched = dict.fromkeys([machine for past in (*rollout.past, rollout.ordered) for machine in past])
+            if alarms := concerning(reply.alarms, role, touched, rollout.began_ns):
+                self._decide(rollout, place, ", ".join(f"{alarm.rule} at {alarm.subject}" for alarm in alarms))
+            elif machines:
+                self._ask_all(replace(self._database.role(role), machines=machines), partial(probed, reply))
+            else:
+                probed(reply, {})
+
+        def probed(reply: AlarmsFiring, states: dict[str, ProcessState]) -> None:
+            if is_needed():
+                answers = {machine: states[machine] for machine in machines if states[machine] is not _SILENT}
+                self._evaluate(rollout, place, soak, soak.observe(self._sim.now, answers, reply.unmonitored), reported)
+
+        self._gate.ask(self._process.owner, machines, monitored, is_needed)
+
+    def _evaluate(self, rollout: Rollout, place: int, soak: Soak, evidence: Evidence, reported: str) -> None:
+        if evidence.state == "lost":
+            self._batch_lost(rollout, place)
+        elif evidence.state != "pending":
+            self._decide(rollout, place, evidence.reason)
+        else:
+            now_ns, ready_ns = self._sim.now, soak.ready_ns
+            if now_ns >= soak.end_ns and evidence.reason != reported:
+                reported = evidence.reason
+                self._sim.emit(GateBlocked(rollout.number, place, reported))
+            pause_ns = self._config.retry if ready_ns is None else ready_ns - now_ns
+            self._process.later(min(_ALARMS_NS, pause_ns), self._poll, rollout, place, soak, reported)
+
+    def _batch_lost(self, rollout: Rollout, place: int) -> None:
+        """No machine of the batch can test the version. A canary is replaced; a later batch has no gate."""
+        database, role = self._database, rollout.batch.role
+        if rollout.verified_role == role or all(machine in database.out for machine in database.role(role).machines):
+            self._pass(rollout, place, asked=False)
+        elif spares := database.spare_canaries(len(rollout.ordered)):
+            self._log.propose(ReplaceCanary(rollout.number, place, rollout.ordered, spares), lambda _: self.look())
+        else:
+            self._decide(rollout, place, f"no machine of {role} is in service to test the version")
 
     def _judge_failures(self, rollout: Rollout) -> None:
         self._decide(rollout, rollout.place, ", ".join(f"{machine}: {error}" for machine, error in rollout.failures))

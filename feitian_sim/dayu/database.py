@@ -70,6 +70,20 @@ class PassGate:
 
 
 @record
+class ReplaceCanary:
+    """Command: ``spares``, machines of later batches, replace the ``lost`` machines of the present batch as canaries.
+
+    If the batch is not ordered yet, the lost machines get the version after all others of the role. Otherwise its gate is
+    not passed, and the spares follow as a batch with the same soak time. In a group, the next batch is the spare.
+    """
+
+    rollout: int
+    place: int
+    lost: tuple[str, ...]
+    spares: tuple[str, ...]
+
+
+@record
 class Steer:
     """Command: pause, resume, turn back or stop a rollout, for a reason. ``place``: the batch at whose gate, else -1.
 
@@ -110,7 +124,18 @@ class PlaceRole:
     joining: str
 
 
-Command = BeginRollout | OrderBatch | NoteInstalled | NoteAway | PassGate | Steer | MoveMachines | NoteMoved | PlaceRole
+Command = (
+    BeginRollout
+    | OrderBatch
+    | NoteInstalled
+    | NoteAway
+    | PassGate
+    | ReplaceCanary
+    | Steer
+    | MoveMachines
+    | NoteMoved
+    | PlaceRole
+)
 
 
 @dataclass(slots=True)
@@ -133,6 +158,8 @@ class Rollout:
     failures: tuple[tuple[str, str], ...] = ()
     #: The machines of each batch before the present one.
     past: tuple[tuple[str, ...], ...] = ()
+    #: The role of the last gate that was passed. Until it is that of the present batch, the batch acts as a canary.
+    verified_role: str = ""
 
     @property
     def batch(self) -> Batch:
@@ -149,6 +176,10 @@ class Ended:
     outcome: Outcome
     began_ns: int
     reason: str
+
+
+def _with(batch: Batch, machines: Sequence[str]) -> Batch:
+    return replace(batch, machines=tuple(machines), count=len(machines))
 
 
 class Database:
@@ -229,6 +260,21 @@ class Database:
         """Whether a machine has not joined yet, or has left."""
         return machine not in self.moving and self.out.get(machine) in ("absent", "decommission")
 
+    def is_in_service(self, machine: str) -> bool:
+        """Whether a machine answers and carries its normal load, so that it can test a version."""
+        return machine not in self.away and machine not in self.out and machine not in self.moving
+
+    def spare_canaries(self, count: int) -> tuple[str, ...]:
+        """Up to ``count`` machines in service that wait for the version of the present batch."""
+        rollout = self.rollout
+        assert rollout is not None, "there is a rollout"
+        role = rollout.batch.role
+        later = [batch for batch in rollout.batches[rollout.place + 1 :] if batch.role == role]
+        waiting = dict.fromkeys(machine for batch in later for machine in batch.machines)
+        busy = {machine for group in self.roles if group.is_group for machine in group.machines}
+        spares = [machine for machine in waiting if self.is_in_service(machine) and machine not in rollout.ordered]
+        return tuple(sorted(spares, key=lambda machine: machine in busy)[:count])
+
     @property
     def machines_hit(self) -> int:
         """Machines that have run a version of the present or last rollout."""
@@ -285,8 +331,32 @@ class Database:
             for machine in command.machines:
                 self._want(machine, role, rollout.batch.version)
             return ""
+        if isinstance(command, ReplaceCanary):
+            return self._replace_canary(rollout, command)
         self.asked += command.asked
+        rollout.verified_role = rollout.batch.role
         self._go_on(rollout)
+        return ""
+
+    def _replace_canary(self, rollout: Rollout, command: ReplaceCanary) -> str:
+        canary, past, rest = rollout.batch, rollout.batches[: rollout.place], rollout.batches[rollout.place + 1 :]
+        # The batches of a role are consecutive.
+        later = [batch for batch in rest if batch.role == canary.role]
+        other_roles = rest[len(later) :]
+        if not later:
+            return "the role has no other machines"
+        if self.role(canary.role).is_group:
+            batches = [canary, replace(later[0], soak_ns=canary.soak_ns, is_canary=canary.is_canary), *later[1:]]
+        else:
+            kept = [_with(batch, [name for name in batch.machines if name not in command.spares]) for batch in later]
+            if rollout.ordered:
+                batches = [canary, _with(canary, command.spares), *kept]
+            else:
+                machines = [*[name for name in canary.machines if name not in command.lost], *command.spares]
+                batches = [_with(canary, machines), *kept, *[_with(later[-1], [name]) for name in command.lost]]
+        rollout.batches = (*past, *[batch for batch in batches if batch.machines], *other_roles)
+        if rollout.ordered:
+            self._go_on(rollout)
         return ""
 
     def _begin(self, command: BeginRollout) -> str:
@@ -384,6 +454,7 @@ class Database:
             case "resume":
                 passes, rollout.is_paused, rollout.is_at_gate = rollout.is_at_gate, False, False
                 if passes:
+                    rollout.verified_role = rollout.batch.role
                     self._go_on(rollout)
             case "stop":
                 self._end(rollout, "stopped", command.reason)

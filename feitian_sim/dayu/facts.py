@@ -93,6 +93,15 @@ class GateJudged(Fact):
     reason: str
 
 
+@fact("dayu.gate_blocked")
+class GateBlocked(Fact):
+    """The soak time of a batch has passed, and its gate stays closed for lack of evidence."""
+
+    rollout: int
+    place: int
+    reason: str
+
+
 @fact("dayu.gate_waits")
 class GateWaits(Fact):
     """A gate waits for the operator. ``found``: what Shennong said."""

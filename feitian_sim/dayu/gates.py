@@ -1,22 +1,28 @@
 """Gates: before a rollout goes on, the controller asks Shennong whether what was touched has raised alarms.
 
 An alarm counts if it began after the rollout, and is about a touched machine, a part of one, or the role that was
-changed. Other trouble in the cluster does not stop a rollout. A cell without Shennong has gates at which only the start
-of the processes counts.
+changed. Other trouble in the cluster does not stop a rollout.
+
+The absence of alarms is not enough: a gate opens only on evidence that the batch has run the version (:class:`Soak`). In
+a cell without Shennong, only whether the processes serve counts.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
-from functools import partial
+from collections import Counter
+from collections.abc import Callable, Collection, Iterable, Mapping
+from typing import Literal
 
-from feitian_sim.kernel import SECOND, Owner
+from feitian_sim.dayu.messages import ProcessState
+from feitian_sim.kernel import SECOND, Owner, record
 from feitian_sim.runtime.leader_finder import LeaderFinder
-from feitian_sim.runtime.retry import send_until_answered
+from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 from feitian_sim.shennong.alarms import Alarm
 from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms
 
 _CALL_NS = 5 * SECOND
+#: A process that stops serving so often during a soak has failed. Source: own assumption; one or two may be faults.
+_MAX_INTERRUPTIONS = 3
 
 
 def concerning(alarms: Iterable[Alarm], role: str, machines: Collection[str], since_ns: int) -> list[Alarm]:
@@ -41,19 +47,96 @@ class Gate:
     def ask(
         self,
         owner: Owner,
-        role: str,
-        machines: Collection[str],
-        since_ns: int,
-        done: Callable[[list[Alarm]], object],
+        machines: tuple[str, ...],
+        done: Callable[[AlarmsFiring], object],
         is_needed: Callable[[], bool],
     ) -> None:
-        """``done(alarms)``: the alarms that speak against going on. It waits until Shennong answers."""
-        if self._finder is None:
-            done([])
+        """``done(reply)``: all firing alarms, and which of ``machines`` are not monitored. It waits until Shennong
+        answers; if it had to retry, none of them was monitored."""
+        finder = self._finder
+        if finder is None:
+            done(AlarmsFiring(()))
             return
+        attempts = 0
+
+        def call(on_reply: OnReply, on_error: OnError) -> None:
+            nonlocal attempts
+            attempts += 1
+            finder.call(AskAlarms(machines), _CALL_NS, on_reply, on_error)
 
         def answered(reply: AlarmsFiring) -> None:
-            done(concerning(reply.alarms, role, machines, since_ns))
+            done(reply if attempts == 1 else AlarmsFiring(reply.alarms, machines))
 
-        call = partial(self._finder.call, AskAlarms(), _CALL_NS)
         send_until_answered(owner, call, self._retry_ns, answered, is_needed=is_needed)
+
+
+@record
+class Evidence:
+    """What the polls of a batch show so far, and why if it is not ``healthy``.
+
+    ``failed``: a process does not keep serving. ``lost``: no machine of the batch answers. ``pending``: poll again.
+    """
+
+    state: Literal["healthy", "failed", "lost", "pending"]
+    reason: str = ""
+
+
+class Soak:
+    """The soak of one batch, which starts at ``now_ns``. Pure.
+
+    The batch is healthy when each process that answers has served for ``soak_ns`` without interruption, and one of them
+    was monitored for that long. ``timeout_ns``: how long a machine may be silent, or a process may not serve.
+    """
+
+    def __init__(self, machines: Iterable[str], soak_ns: int, timeout_ns: int, now_ns: int) -> None:
+        self._soak_ns = soak_ns
+        self._timeout_ns = timeout_ns
+        #: The earliest end.
+        self.end_ns = now_ns + soak_ns
+        self._answered_ns = now_ns
+        # By machine, since when its process has served, has been monitored, and has not served.
+        self._serving_ns = dict.fromkeys(machines, now_ns)
+        self._monitored_ns = dict(self._serving_ns)
+        self._down_ns: dict[str, int] = {}
+        self._interruptions: Counter[str] = Counter()
+
+    def observe(self, now_ns: int, states: Mapping[str, ProcessState], unmonitored: Collection[str]) -> Evidence:
+        """Add a poll. ``states``: of the machines that have answered."""
+        before, self._serving_ns = self._serving_ns, {}
+        for machine, state in states.items():
+            if machine in before and (not state.serves or state.started_ns > before[machine]):
+                self._interruptions[machine] += 1
+            if state.serves:
+                self._serving_ns[machine] = max(before.get(machine, now_ns), state.started_ns)
+        self._down_ns = {name: self._down_ns.get(name, now_ns) for name, state in states.items() if not state.serves}
+        self._monitored_ns = {
+            name: max(self._monitored_ns.get(name, now_ns), since_ns)
+            for name, since_ns in self._serving_ns.items()
+            if name not in unmonitored
+        }
+        if states:
+            self._answered_ns = now_ns
+            return self._evaluate(now_ns)
+        is_lost = now_ns >= max(self.end_ns, self._answered_ns + self._timeout_ns)
+        return Evidence("lost" if is_lost else "pending", "no machine of the batch answers")
+
+    def _evaluate(self, now_ns: int) -> Evidence:
+        for machine, count in self._interruptions.items():
+            if count >= _MAX_INTERRUPTIONS:
+                return Evidence("failed", f"{machine}: it stopped serving {count} times")
+        if self._down_ns:
+            machine = min(self._down_ns, key=self._down_ns.__getitem__)
+            has_failed = now_ns - self._down_ns[machine] >= self._timeout_ns
+            return Evidence("failed" if has_failed else "pending", f"{machine}: it does not serve")
+        if not self._monitored_ns:
+            return Evidence("pending", "Shennong receives no samples from the batch")
+        ready_ns = self.ready_ns
+        assert ready_ns is not None, "all that answer serve, and one is monitored"
+        return Evidence("healthy") if now_ns >= ready_ns else Evidence("pending", "the soak was interrupted")
+
+    @property
+    def ready_ns(self) -> int | None:
+        """When the batch will be healthy if nothing changes; None if it will not."""
+        if self._down_ns or not self._monitored_ns:
+            return None
+        return max(*self._serving_ns.values(), min(self._monitored_ns.values())) + self._soak_ns

@@ -47,10 +47,12 @@ class AskProcess:
 
 @record
 class ProcessState:
-    """Node daemon to controller: whether the process serves and will not be stopped, and whether it leads its group."""
+    """Node daemon to controller: whether the process serves and will not be stopped, whether it leads its group, and
+    when it was last started."""
 
     serves: bool
     leads: bool
+    started_ns: int = 0
 
 
 @record

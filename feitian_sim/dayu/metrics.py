@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from math import floor, log2
+from typing import Any
 
 import numpy as np
 
@@ -34,11 +35,31 @@ def _away_s(tables: Tables) -> Durations | None:
 
 
 def _hit(tables: Tables) -> float | None:
-    """Machines that ran a version which was taken back."""
-    columns = tables.columns(_ENDED)
-    if not columns:
+    """Machines that ran a version which was taken back, or a release with a defect that was not."""
+    begun, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
+    if not begun and not ended:
         return None
-    return float(np.sum(columns["machines_hit"][columns["outcome"] != "done"]))
+    aborted = {
+        number: hit for number, outcome, hit in _tuples(ended, "rollout", "outcome", "machines_hit") if outcome != "done"
+    }
+    bad = {f"{module} {version}" for module, version in _tuples(tables.columns("dayu.bad_release"), "module", "version")}
+    kept = {
+        release
+        for number, versions in _tuples(begun, "rollout", "versions")
+        if number not in aborted
+        for release in versions.split(", ")
+        if release in bad
+    }
+    machines = {
+        machine
+        for machine, role, version in _tuples(tables.columns(_INSTALLED), "machine", "role", "version")
+        if f"{role.partition('.')[0]} {version}" in kept
+    }
+    return float(sum(aborted.values()) + len(machines))
+
+
+def _tuples(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
+    return list(zip(*(columns[name].tolist() for name in names), strict=True)) if columns else []
 
 
 def _by_module(tables: Tables) -> dict[str, Tables]:
@@ -130,7 +151,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.machines_hit_count",
         "",
-        "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended).",
+        "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended), or a release with a defect "
+        "(dayu.bad_release) whose rollout completed or had not ended (dayu.installed).",
         _hit,
     ),
     Metric(

@@ -97,7 +97,7 @@ class NodeDaemon:
             return
         role, daemon = asked.role, self._daemon(asked.role)
         serves = daemon.alive and daemon.serves() and role not in self._works
-        call.reply(ProcessState(serves, self._parts.leads(role, self._machine.name)))
+        call.reply(ProcessState(serves, self._parts.leads(role, self._machine.name), daemon.since_ns))
 
     def _install(self, call: IncomingCall) -> None:
         order: Install = call.message

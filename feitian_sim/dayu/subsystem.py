@@ -22,4 +22,5 @@ DAYU = Subsystem(
     bare=lambda config, layout: every_server(config, layout) if config.bare else (),
     quorums=(MASTER_ROLE,),
     metrics=metrics.METRICS,
+    stalled="feitian_sim.dayu.stalls:stalled",
 )

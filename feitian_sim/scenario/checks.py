@@ -22,10 +22,11 @@ from feitian_sim.scenario.application_checks import (
     applications_are_possible,
     loads_have_applications,
     releases_begin_in_time,
+    releases_get_requests,
 )
 from feitian_sim.scenario.check_section import check_is_possible
 from feitian_sim.scenario.database_checks import databases_are_possible, loads_have_databases
-from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, rollouts_have_ended
+from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.fuxi_checks import fuxi_is_possible, jobs_fit_a_machine, packages_are_somewhere
 from feitian_sim.scenario.instance_checks import hosts_are_machines, images_fit_on_disks, instances_are_possible
@@ -517,7 +518,9 @@ WARNINGS: tuple[Check, ...] = (
     readers_have_files,
     first_machines_hold_replicas,
     rollouts_have_ended,
+    gates_can_see_defects,
     releases_begin_in_time,
+    releases_get_requests,
 )
 
 

@@ -2,17 +2,32 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 
 from pydantic import ValidationError
 
-from feitian_sim.dayu.plan import PlanRefused
+from feitian_sim.dayu.config import PackageConfig
+from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRefused
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.releases import with_parameters
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import KeyPath, Problem, dotted, suggestion
-from feitian_sim.scenario.rollouts import RolloutPlans, dayu_roles, planned
+from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned
 from feitian_sim.scenario.validation_errors import problems_of
+from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.places import selects
+from feitian_sim.shennong.rules.rule import RuleOptions
+
+_CRASHES = ("process.restarts_count", "process.up", "process.responding")
+#: For each key of a release that states a defect, the figures of its process or machine that show it.
+_SYMPTOMS = {
+    "errors": ("process.failed_answers_ratio",),
+    "understands": ("process.failed_answers_ratio",),
+    "damaged": ("process.failed_calls_ratio",),
+    "answer_delay": ("process.answer_s",),
+    "crash_after": _CRASHES,
+    "memory": ("process.memory_bytes", "machine.memory_used_ratio", *_CRASHES),
+}
 
 
 def releases_are_possible(draft: Draft) -> Iterator[Problem]:
@@ -80,6 +95,62 @@ def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
                 f"simulation lasts {format_duration(duration)}"
             )
             yield draft.problem(("dayu", "orders", rollout.order, "at"), message)
+
+
+def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
+    """Warning: a release with a defect is rolled out, and no rule of Shennong can raise an alarm at its gates in time."""
+    plans, config, shennong = _plans(draft), draft.scenario.dayu, draft.scenario.shennong
+    if plans is None or config is None:
+        return
+    rules = [rule for rule in shennong.rules if rule.rule_set in (None, shennong.rule_set)] if shennong else []
+    for place, release in enumerate(config.releases):
+        batches = [
+            batch
+            for rollout in plans.rollouts
+            if rollout.order != DEPLOYMENT and rollout.versions.get(release.module) == release.version
+            for batch in rollout.batches
+            if batch.role.startswith(f"{release.module}.") and not batch.role.endswith(PACKAGE)
+            if release.release_of(batch.role).is_bad
+        ]
+        if not batches:
+            continue
+        path, name = ("dayu", "releases", place), f"{release.module} {release.version}"
+        figures = [figure for key, shown_by in _SYMPTOMS.items() if _has_defect(release, key) for figure in shown_by]
+        seeing = [rule for rule in rules if _can_see(rule, figures, batches)]
+        if shennong is None or not seeing:
+            message = (
+                f"no gate can see an alarm for the defect of {name}, so dayu.care.on_alarm will not stop it: add a rule "
+                f"to shennong.rules that watches {figures[0]} of {release.role or batches[-1].role}"
+            )
+            yield draft.problem(path, message)
+            continue
+        needed_ns = min((rule.period or shennong.period) + rule.held for rule in seeing)
+        if batches[0].soak_ns < needed_ns:
+            key = "canary_for" if config.care.canary else "soak"
+            message = (
+                f"the first gate of {name} opens after {format_duration(batches[0].soak_ns)}, and shennong.rules may "
+                f"need {format_duration(needed_ns)} (period + held) to raise an alarm: raise dayu.care.{key}"
+            )
+            yield draft.problem(("dayu", "care", key) if key in config.care.model_fields_set else path, message)
+
+
+def _has_defect(release: PackageConfig, key: str) -> bool:
+    return release.understands is not None if key == "understands" else bool(getattr(release, key))
+
+
+def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
+    """Whether a rule may raise an alarm that counts at the gates of ``batches``, for a defect that ``figures`` show."""
+    if rule.group == "rack":
+        return False
+    if any(figure not in FIGURES or figure == "process.failed_calls_ratio" for figure in rule.figures):
+        # These may show the defect in other processes of the same machine.
+        return True
+    subjects = (
+        f"{batch.role}@{machine}" if subject_of(rule.figure) == "process" else machine
+        for batch in batches
+        for machine in batch.machines
+    )
+    return any(figure in figures for figure in rule.figures) and any(selects(rule.where, name) for name in subjects)
 
 
 def _plans(draft: Draft) -> RolloutPlans | None:

@@ -179,16 +179,19 @@ class FigureOverTime:
 
 @record
 class AskAlarms:
-    """Any module to the monitor: which alarms fire now?"""
+    """Any module to the monitor: which alarms fire now, and do samples of these machines arrive?"""
+
+    machines: tuple[str, ...] = ()
 
 
 @record
 class AlarmsFiring:
-    """The monitor's answer."""
+    """The monitor's answer. ``unmonitored``: the machines in the request of which it has no recent samples."""
 
     alarms: tuple[Alarm, ...]
+    unmonitored: tuple[str, ...] = ()
 
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _HEADER_BYTES + 4 * _TEXT_BYTES * len(self.alarms)
+        return _HEADER_BYTES + _TEXT_BYTES * (4 * len(self.alarms) + len(self.unmonitored))

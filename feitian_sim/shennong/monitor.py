@@ -132,7 +132,7 @@ class MonitorServer(Subscriber[Watch]):
             name = f"{SERVICE}/{format_duration(period_ns)}"
             self._by_period.setdefault(name, []).append(rule)
             periods[name] = period_ns
-        self.serve(AskAlarms, _tell_alarms, ASK)
+        self.serve(AskAlarms, self._report_alarms, ASK)
         #: What it subscribes to: one subscription for all rules of a period.
         self.subscriptions = tuple(
             Subscription(name, process.address, periods[name], tuple(dict.fromkeys(chain(*map(wanted_by, of_period)))))
@@ -235,6 +235,17 @@ class MonitorServer(Subscriber[Watch]):
         event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
         tell(self.process.endpoint, event, lambda: watch.untold.pop(alarm, None))
 
+    def _report_alarms(self, watch: Watch, call: IncomingCall) -> None:
+        request: AskAlarms = call.message
+        unmonitored = [machine for machine in request.machines if self._is_stale(watch, machine)]
+        call.reply(AlarmsFiring(tuple(watch.firing.values()), tuple(unmonitored)))
 
-def _tell_alarms(watch: Watch, call: IncomingCall) -> None:
-    call.reply(AlarmsFiring(tuple(watch.firing.values())))
+    def _is_stale(self, watch: Watch, machine: str) -> bool:
+        """Whether rules expect samples of a machine, and none has arrived recently."""
+        (position,) = self.reporting.positions([machine])
+        stale = [
+            self.sim.now - last_ns > _FRESH_PERIODS * table.subscription.period_ns
+            for table in watch.tables.values()
+            if (last_ns := table.last_sample_ns(position)) is not None
+        ]
+        return bool(stale) and all(stale)

@@ -138,6 +138,10 @@ class SeriesTable:
         """Nothing is expected of these machines now: their silence begins anew."""
         self._heard_ns[list(machines)] = now_ns
 
+    def last_sample_ns(self, machine: int) -> int | None:
+        """When the last samples of a machine arrived: 0 before the first, None if none are expected of it."""
+        return int(self._heard_ns[machine]) if self._counts[machine] else None
+
     def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
         """The samples since :meth:`forget` of several figures, for the subjects of the first."""
         first = self._columns[wanted[0]]

@@ -1,0 +1,19 @@
+"""Rollouts whose gate was closed for lack of evidence at the end of a run."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from feitian_sim.kernel import SECOND, Stalled, silent_since_s
+from feitian_sim.kernel.metric import Tables
+
+
+def stalled(tables: Tables) -> Iterator[Stalled]:
+    """The rollout whose last step, a long time ago, was that its gate was blocked."""
+    blocked = tables.columns("dayu.gate_blocked")
+    if not blocked:
+        return
+    since_s = float(blocked["time_s"][-1])
+    steps = ("dayu.batch_ordered", "dayu.gate_judged", "dayu.gate_waits", "dayu.rollout_ended")
+    if since_s < silent_since_s(tables) and not any((tables.column(kind, "time_s") >= since_s).any() for kind in steps):
+        yield Stalled("dayu", "rollout", 1, round(since_s * SECOND), f"its gate is closed: {blocked['reason'][-1]}")
