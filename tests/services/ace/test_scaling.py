@@ -44,8 +44,9 @@ def test_an_application_grows_with_its_load_and_shrinks_again():
     assert len(bench.ecs.instances) == 2
     scaled = bench.facts("ace.scaled")
     assert max(fact["after"] for fact in scaled) == 5
-    pauses_s = [later["time_s"] - fact["time_s"] for fact, later in pairwise(scaled)]
-    assert min(pauses_s) >= 10
+    raised_s = [fact["time_s"] for fact in scaled if fact["after"] > fact["before"]]
+    assert all(later - earlier >= 10 for earlier, later in pairwise(raised_s))
+    assert min(fact["time_s"] for fact in scaled if fact["after"] < fact["before"]) >= 68 + 30, "the load ends at 68 s"
     assert not [page for page in bench.facts("ace.page") if page["error"]]
 
 
