@@ -28,7 +28,8 @@ ots:
     - {name: products, records: 20000, fields: 5, partitions: 12}
     - {name: carts, records: 20000, fields: 2, partitions: 6}
 oss: {}
-ecs: {hosts: {resources: {cpu: 16, memory: 64GiB}}}
+# first-fit fills r0 first, so the rack that fails has instances.
+ecs: {placement: first-fit, hosts: {resources: {cpu: 16, memory: 64GiB}}}
 rds:
   databases:
     - {name: orders, cores: 2, memory: 4GiB, dataset: {kind: records}}

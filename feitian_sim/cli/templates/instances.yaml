@@ -17,7 +17,7 @@ pangu: {}      # keeps disks and images
 fuxi: {}       # says which machines are hosts
 ecs:
   hosts: {oversubscription: 2}      # two virtual processors for each core
-  placement: best-fit
+  placement: worst-fit              # spreads instances, so the host that crashes has some
 
 load:
   - kind: ecs-instances
