@@ -9,7 +9,7 @@ from dataclasses import replace
 from typing import Literal
 
 from feitian_sim.kernel import record
-from feitian_sim.pangu.blocks import Block, Placed
+from feitian_sim.pangu.blocks import NOT_PRELOADED, Block, Placed, Preloaded
 from feitian_sim.pangu.content import rotten
 
 _HEADER_BYTES = 256
@@ -130,6 +130,15 @@ class WriteBlocks:
 
 
 @record
+class PreloadBlocks:
+    """Client to replica: these blocks were written before the simulation. Answered by :class:`BlocksTaken`."""
+
+    chunk: int
+    version: int
+    blocks: Preloaded
+
+
+@record
 class FlushBlocks:
     """Client to replica: make all that the disk has accepted durable. Answered by :class:`BlocksTaken`.
 
@@ -179,6 +188,8 @@ class BlocksRead:
     size_bytes: int
     #: As of the last flush (:class:`FlushBlocks`).
     settled: int = 0
+    #: Set in the answer to :class:`PullBlocks`.
+    preloaded: Preloaded = NOT_PRELOADED
 
     @property
     def wire_bytes(self) -> int:

@@ -3,6 +3,9 @@
 The one client that writes to a file numbers its writes. So of two contents of a block the one with the higher number is
 the newer one, wherever the two meet: when a write comes twice or late, while a replica is copied, and when another client
 takes the file over. A block that was never written takes no memory here, and reads as zeros.
+
+*Preloaded* blocks stand for data that was written before the simulation. They take no memory and read as zeros too, but
+they are on the disk: reading or copying them costs what it costs for written blocks. Faults do not corrupt them.
 """
 
 from __future__ import annotations
@@ -36,6 +39,28 @@ class Block:
 Placed = tuple[tuple[int, Block], ...]
 
 
+@record
+class Preloaded:
+    """The preloaded blocks of a chunk: ``count`` blocks of ``block_bytes`` each, starting at place ``first``."""
+
+    first: int
+    count: int
+    block_bytes: int
+
+    @property
+    def places(self) -> range:
+        """The places of these blocks."""
+        return range(self.first, self.first + self.count)
+
+    def unwritten_bytes(self, places: range, written: Placed) -> int:
+        """Bytes of the preloaded blocks in ``places``, except those overwritten by ``written``, a subset of them."""
+        overlap = range(max(self.first, places.start), min(self.first + self.count, places.stop))
+        return (len(overlap) - sum([place in overlap for place, _ in written])) * self.block_bytes
+
+
+NOT_PRELOADED = Preloaded(0, 0, 0)
+
+
 class BlockTable:
     """The blocks of one replica, as its disk holds them.
 
@@ -43,11 +68,12 @@ class BlockTable:
     all replicas, or was overwritten there.
     """
 
-    __slots__ = ("_blocks", "_damaged", "settled", "version")
+    __slots__ = ("_blocks", "_damaged", "preloaded", "settled", "version")
 
     def __init__(self, version: int) -> None:
         self.version = version
         self.settled = 0
+        self.preloaded = NOT_PRELOADED
         self._blocks: dict[int, Block] = {}
         # Places whose content does not match its checksum.
         self._damaged: dict[int, None] = {}

@@ -8,16 +8,19 @@ from feitian_sim.kernel.units import rounded_size
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import Problem, suggestion
 from feitian_sim.services.rds.config import BankDataset, origin_of
+from feitian_sim.services.rds.datasets import initial_bytes
 from feitian_sim.workloads.rds_config import RdsBankLoad, RdsOltpLoad
 
 
 def databases_are_possible(draft: Draft) -> Iterator[Problem]:
-    """Each database has a flavour for its members, hosts for all of them, and OSS if it has backups."""
+    """Each database has a flavour for its members, hosts and disk space for all of them, and OSS if it has backups."""
     scenario = draft.scenario
     rds, ecs = scenario.rds, scenario.ecs
     if rds is None or ecs is None or not draft.sound(("rds",), ("ecs",), ("cluster",)):
         return
     hosts = ecs.hosts.count or scenario.cluster.server_count
+    pangu = scenario.pangu
+    stored_bytes = 0
     for number, database in enumerate(rds.databases):
         path = ("rds", "databases", number)
         if database.flavour is not None and database.flavour not in ecs.flavours:
@@ -32,6 +35,18 @@ def databases_are_possible(draft: Draft) -> Iterator[Problem]:
         if len(database.members) > hosts:
             message = f"each of its {len(database.members)} members needs a host of its own, and there are {hosts}"
             yield draft.problem((*path, "replicas"), message)
+        size_bytes = initial_bytes(database, origin_of(database, rds.databases))
+        if database.disk is not None and database.disk < size_bytes:
+            message = f"the dataset and the redo log need {rounded_size(size_bytes)}: make disk larger, or leave it out"
+            yield draft.problem((*path, "disk"), message)
+        if pangu is not None and database.dataset is not None:
+            stored_bytes += size_bytes * len(database.members) * pangu.replicas
+            if stored_bytes > scenario.cluster.capacity_bytes:
+                message = (
+                    f"the datasets of all members in {pangu.replicas} replicas need {rounded_size(stored_bytes)}, the "
+                    f"disks hold {rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
+                )
+                yield draft.problem((*path, "dataset"), message)
         if database.restore is not None and database.restore.at >= scenario.duration:
             message = f"{database.name} is made at that time, and the run ends before: make duration longer"
             yield draft.problem((*path, "restore", "at"), message)

@@ -24,7 +24,12 @@ def records_have_files(draft: Draft) -> Iterator[Problem]:
     for table in ots.tables:
         row_bytes = record_bytes(table_prefix(table.name), table.fields, table.field_size)
         rows = -(-table.records // table.partitions)
-        needed += table.partitions * -(-rows // rows_in_file(file_bytes, block_bytes, row_bytes)) * file_bytes
+        if rows and dataset is not None and row_bytes > file_bytes:
+            message = f"a record of table {table.name} has {rounded_size(row_bytes)}: make the files at least that large"
+            yield draft.problem(("pangu", "dataset", "file_size"), message)
+            return
+        size_bytes = max(file_bytes, row_bytes)
+        needed += table.partitions * -(-rows // rows_in_file(size_bytes, block_bytes, row_bytes)) * size_bytes
     if needed and dataset is None:
         message = f"the records of tables are in files of pangu.dataset: add it, with {rounded_size(needed)} at least"
         yield draft.problem(("ots", "tables"), message)

@@ -58,6 +58,11 @@ class FakeBlockFile:
             self.undo.setdefault(place, self.blocks.get(place, b""))
             self.blocks[place] = value
 
+    def preload(self, offset: int, length: int) -> Generator[Any, Any, None]:
+        """Every read takes the same time here, whether or not its blocks were written."""
+        assert offset + length <= self.size_bytes
+        yield from ()
+
     def flush(self) -> Generator[Any, Any, None]:
         written = dict(self.undo)
         now_ns = self._sim.now

@@ -30,6 +30,7 @@ from feitian_sim.pangu.block_messages import (
     CompareBlocks,
     FlushBlocks,
     OpenReplica,
+    PreloadBlocks,
     PullBlocks,
     ReadBlocks,
     WriteBlocks,
@@ -111,6 +112,7 @@ class BlockReplicas:
         self._owner.on_death(self._give_all_back)
         endpoint.serve(OpenReplica, self._serve_open, BE_SERVER)
         endpoint.serve(WriteBlocks, self._serve_write, WRITE_CHUNK)
+        endpoint.serve(PreloadBlocks, self._serve_preload, WRITE_CHUNK)
         endpoint.serve(FlushBlocks, self._serve_flush, WRITE_CHUNK)
         endpoint.serve(ReadBlocks, self._serve_read, READ_CHUNK)
         endpoint.serve(CompareBlocks, self._serve_compare, READ_CHUNK)
@@ -158,6 +160,10 @@ class BlockReplicas:
             return
         if order.make:
             try:
+                # Choose again: all orders that waited for this sync saw the same emptiest disk.
+                disk = self._disk_for(order)
+                if not self._settle(disk):
+                    return
                 self._make(order, disk)
             except SimulatedError as error:
                 call.reply(Failed(str(error)))
@@ -223,6 +229,12 @@ class BlockReplicas:
             if old is None or old.number <= block.number:
                 found.recent[place] = block
 
+    def _serve_preload(self, call: IncomingCall) -> None:
+        found = self._served(call)
+        if found is not None:
+            found.table.preloaded = call.message.blocks
+            call.reply(BlocksTaken())
+
     def _serve_flush(self, call: IncomingCall) -> None:
         found = self._served(call)
         if found is not None:
@@ -259,6 +271,7 @@ class BlockReplicas:
             return
         # What is in the journal's tail is in memory, too. A block that was never written need not be read.
         size_bytes = sum([block.extent.length_bytes for place, block in blocks if place not in found.recent])
+        size_bytes += found.table.preloaded.unwritten_bytes(places, blocks)
         reply = BlocksRead(blocks, request.length_bytes)
         self._tell_served(call, blocks)
         if size_bytes:
@@ -287,6 +300,8 @@ class BlockReplicas:
         settled, blocks = found.table.settled, found.all()
         after = -1 if call.message.every else settled
         numbers = tuple([(place, block.number) for place, block in blocks.items() if block.number > after])
+        if call.message.every:
+            numbers += tuple([(place, 0) for place in found.table.preloaded.places if place not in blocks])
         highest = max([block.number for block in blocks.values()], default=0)
         call.reply(BlockNumbers(numbers, settled, highest))
 
@@ -354,6 +369,8 @@ class BlockReplicas:
             for place, block in reply.blocks:
                 found.table.put(place, block)
             found.table.settled = reply.settled
+            if reply.preloaded.count:
+                found.table.preloaded = reply.preloaded
             self._commits.write(found.disk, 0, self._copied, call, found)
 
     def _unanswered(self, call: IncomingCall, found: _OpenReplica, error: CallError) -> None:
@@ -383,9 +400,11 @@ class BlockReplicas:
         if not self._are_sound(request.chunk, blocks):
             call.reply(BlocksRefused("the replica here is damaged", damaged=True))
             return
-        reply = BlocksRead(blocks, 0, found.table.settled)
+        preloaded = found.table.preloaded
+        reply = BlocksRead(blocks, 0, found.table.settled, preloaded)
         self._tell_served(call, blocks)
         size_bytes = sum([block.extent.length_bytes for _, block in blocks])
+        size_bytes += preloaded.unwritten_bytes(preloaded.places, blocks)
         if not size_bytes:
             call.reply(reply)
             return

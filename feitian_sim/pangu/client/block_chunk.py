@@ -28,11 +28,12 @@ from feitian_sim.pangu.block_messages import (
     CompareBlocks,
     FlushBlocks,
     OpenChunk,
+    PreloadBlocks,
     ReadBlocks,
     ReopenChunk,
     WriteBlocks,
 )
-from feitian_sim.pangu.blocks import Block, Placed
+from feitian_sim.pangu.blocks import Block, Placed, Preloaded
 from feitian_sim.pangu.client.chunk_reader import ReadPath
 from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import RetryPolicy
@@ -132,6 +133,18 @@ class BlockChunk:
         while True:
             since_ns, opened = retry.now_ns, self._opened
             failed = yield from self._send(opened, blocks)
+            if failed is None:
+                break
+            yield from self._go_on(opened, failed, since_ns, retry)
+        retry.progressed()
+
+    def preload(self, first: int, count: int, retry: RetryPolicy) -> Steps:
+        """Mark blocks as written before the simulation, on all replicas."""
+        blocks = Preloaded(first, count, self._block_bytes)
+        while True:
+            since_ns, opened = retry.now_ns, self._opened
+            request = PreloadBlocks(opened.chunk, opened.version, blocks)
+            failed = yield from self._ask_all(opened.servers + opened.joining, request, self._calls.slow_after_ns)
             if failed is None:
                 break
             yield from self._go_on(opened, failed, since_ns, retry)

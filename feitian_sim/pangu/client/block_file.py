@@ -57,6 +57,14 @@ class BlockFile:
         given = values or (b"",) * count
         yield from self._calls.run("block-write", self.path, length, lambda p: self._write(offset, given, p))
 
+    def preload(self, offset: int, length: int) -> Steps:
+        """Mark whole blocks as written before the simulation (:mod:`feitian_sim.pangu.blocks`), at one request a chunk.
+
+        Blocks that have been written keep their content. A file has one such range; repeating the call changes nothing.
+        """
+        self._check(offset, length)
+        yield from self._calls.run("block-preload", self.path, 0, lambda p: self._preload(offset, length, p))
+
     def written(self) -> Generator[Any, Any, list[int]]:
         """The numbers of all blocks that were ever written, ascending."""
         places: list[int] = yield from self._calls.run("block-map", self.path, 0, self._written)
@@ -85,9 +93,9 @@ class BlockFile:
                 "beyond-end",
             )
 
-    def _parts(self, first: int, count: int) -> Iterator[tuple[BlockChunk, int, int]]:
+    def _parts(self, first: int, count: int, piece_bytes: int = PIECE_BYTES) -> Iterator[tuple[BlockChunk, int, int]]:
         """These blocks in pieces, one for each request: the chunk, the place of the first in it, and how many."""
-        per_chunk, at_once = self._calls.config.chunk_size // self.block_bytes, max(1, PIECE_BYTES // self.block_bytes)
+        per_chunk, at_once = self._calls.config.chunk_size // self.block_bytes, max(1, piece_bytes // self.block_bytes)
         while count:
             position, place = divmod(first, per_chunk)
             here = min(count, per_chunk - place, at_once)
@@ -119,6 +127,11 @@ class BlockFile:
                 yield from chunk.flush(retry)
         if self._sim.facts.wants(BlocksWritten):
             self._sim.emit(BlocksWritten(name, self.path, number))
+
+    def _preload(self, offset: int, length: int, retry: RetryPolicy) -> Steps:
+        yield from self._hold(retry)
+        for chunk, place, count in self._parts(offset // self.block_bytes, length // self.block_bytes, length):
+            yield from chunk.preload(place, count, retry)
 
     def _written(self, retry: RetryPolicy) -> Generator[Any, Any, list[int]]:
         yield from self._hold(retry)

@@ -38,6 +38,14 @@ class BlockDevice(Protocol):
         """Write whole blocks. ``values``: what each of them says; default: nothing that anyone reads."""
         ...
 
+    def preload(self, offset: int, length: int) -> Steps:
+        """Mark one range of whole blocks as written before the simulation, without the time to write it.
+
+        The blocks read as empty until they are overwritten, but take space and cost a disk read like written ones.
+        Repeating the call changes nothing.
+        """
+        ...
+
     def flush(self) -> Steps:
         """Make every write durable that was acknowledged before."""
         ...

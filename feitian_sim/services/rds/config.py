@@ -193,10 +193,11 @@ class DatabaseConfig(StrictModel):
     memory: Size = Field(
         default=written("8GiB"), gt=0, description="Memory of each member, in size units; default 8GiB. Source: chosen."
     )
-    disk: Size = Field(
-        default=written("20GiB"),
+    disk: Size | None = Field(
+        default=None,
         gt=0,
-        description="Data disk of each member; default 20GiB. Source: the least of the real service.",
+        description="Data disk of each member, in size units; default: 20GiB, or what the dataset and the redo log need "
+        "if that is more. Source: the least of the real service.",
     )
     log_disk: bool = Field(
         default=False,
@@ -237,7 +238,7 @@ class DatabaseConfig(StrictModel):
     def _consistent(self) -> DatabaseConfig:
         if self.restore is not None and (self.tables or self.dataset is not None):
             raise ValueError("tables and dataset come with restore: leave them out")
-        if 4 * self.storage.log > self.disk:
+        if self.disk is not None and 4 * self.storage.log > self.disk:
             raise ValueError("storage.log must not be above a quarter of disk")
         return self
 

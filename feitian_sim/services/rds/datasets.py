@@ -3,14 +3,16 @@
 from __future__ import annotations
 
 from feitian_sim.services.rds.config import BankDataset, DatabaseConfig, RecordsDataset, TpccDataset
-from feitian_sim.services.rds.engine.pages import Key, Row
-from feitian_sim.services.rds.engine.tables import Table
+from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Key, Row
+from feitian_sim.services.rds.engine.tables import Layout, Table
 from feitian_sim.services.rds.tpcc_tables import tpcc_tables
 
 #: Table of the bank, whose keys are the accounts' numbers.
 ACCOUNTS = "accounts"
 #: Table of plain records.
 RECORDS = "records"
+#: Two headers of the redo log, and the root of the table of commits.
+_OVERHEAD_PAGES = 3
 
 
 class BankAccounts:
@@ -55,3 +57,9 @@ def tables_of(database: DatabaseConfig) -> tuple[Table, ...]:
     elif isinstance(database.dataset, RecordsDataset):
         tables.append(Table(RECORDS, database.dataset.record, NumberedRecords(database.dataset.count)))
     return tuple(tables)
+
+
+def initial_bytes(database: DatabaseConfig, origin: DatabaseConfig) -> int:
+    """Bytes on a member's data disk at the start: the pages of ``origin``, and the redo log if it is there."""
+    log_bytes = 0 if database.log_disk else database.storage.log
+    return (Layout(tables_of(origin)).end + _OVERHEAD_PAGES) * PAGE_BYTES + log_bytes

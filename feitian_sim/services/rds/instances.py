@@ -13,7 +13,7 @@ from feitian_sim.services.ecs.errors import NO_STOCK, TIMEOUT, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.services.rds.config import DatabaseConfig, RdsConfig, origin_of
-from feitian_sim.services.rds.datasets import tables_of
+from feitian_sim.services.rds.datasets import initial_bytes, tables_of
 from feitian_sim.services.rds.facts import DatabaseOrdered, InstanceRefused
 from feitian_sim.services.rds.member import MemberSettings
 from feitian_sim.services.rds.server import ROLE
@@ -22,6 +22,8 @@ _USER = "rds"
 _RETRY_NS = SECOND
 #: Disks are sold in whole GiB.
 _GIB = 1 << 30
+#: See ``DatabaseConfig.disk``.
+_MIN_DEFAULT_DISK_BYTES = 20 * _GIB
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,8 +45,9 @@ def instances_of(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()
 
     ``others``: those from whose backups it may be restored. It has the tables of the one that it begins with.
     """
-    tables = tables_of(origin_of(database, others))
-    disks = {"vdb": _whole_gib(database.disk)}
+    origin = origin_of(database, others)
+    tables = tables_of(origin)
+    disks = {"vdb": _whole_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, initial_bytes(database, origin)))}
     if database.log_disk:
         # Two headers stand before the log.
         disks["vdc"] = _whole_gib(2 * database.storage.log)

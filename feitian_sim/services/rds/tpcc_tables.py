@@ -23,6 +23,8 @@ _LINES = 10
 #: Spreads the orders over the customers: each has one.
 _STRIDE = 7919
 _STRIDE_BACK = pow(_STRIDE, -1, CUSTOMERS)
+#: Spreads the order lines of all districts over the items, which the standard draws at random: ITEMS / golden ratio.
+_ITEM_STRIDE = 61_803
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,8 +76,9 @@ def _order(key: Key) -> Row:
 
 
 def _line(key: Key) -> Row:
-    order, line = int(key[2]), int(key[3])
-    item = (order * 31 + line * 7907) % ITEMS + 1
+    warehouse, district, order, line = map(int, key)
+    number = ((warehouse * DISTRICTS + district) * ORDERS + order) * _LINES + line
+    item = number * _ITEM_STRIDE % ITEMS + 1
     is_delivered = order < FIRST_NEW
     return {"item": item, "amount": 0 if is_delivered else 5 * _item_price(item), "delivered": is_delivered}
 

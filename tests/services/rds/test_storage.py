@@ -72,7 +72,7 @@ class StorageBench:
 def test_rows_of_the_beginning_are_there_without_being_written():
     bench = StorageBench(5000)
     assert bench.rows() == {(one,): {"v": one * one} for one in range(5000)}
-    assert not bench.file.blocks
+    assert list(bench.file.blocks) == [1], "only the header of the first boot is written"
 
 
 @pytest.mark.parametrize("seed", range(6))

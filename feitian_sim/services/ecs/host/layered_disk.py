@@ -11,7 +11,7 @@ files, and have them opened on the other host, while the instance that waits for
 from __future__ import annotations
 
 from array import array
-from collections.abc import Callable, Generator, Iterable, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import Any
 
 from feitian_sim.kernel import SimulatedError, Simulation
@@ -82,17 +82,20 @@ class LayeredDisk:
         self._idle: CallEvent | None = None
         # While the files are changed.
         self._changing: CallEvent | None = None
-        self._images: Iterable[str] = ()
+        self._images: Mapping[str, int] = {}
         #: Called when another host has the disk, or it cannot be used any more.
         self.on_failure: Callable[[SimulatedError], object] = lambda _: None
 
     # Files
 
-    def open(self, pangu: PanguClient, run: Callable[[Steps], object], images: Iterable[str]) -> Steps:
-        """Open the files, unless they are open; any other host that has them is fenced. Raises :class:`PanguError`."""
+    def open(self, pangu: PanguClient, run: Callable[[Steps], object], images: Mapping[str, int]) -> Steps:
+        """Open the files, unless they are open; any other host that has them is fenced. Raises :class:`PanguError`.
+
+        ``images``: the size of each image in bytes, by its path.
+        """
         yield from self._in_turn(self._open(pangu, run, images))
 
-    def _open(self, pangu: PanguClient, run: Callable[[Steps], object], images: Iterable[str]) -> Steps:
+    def _open(self, pangu: PanguClient, run: Callable[[Steps], object], images: Mapping[str, int]) -> Steps:
         if self._held is None:
             return
         self._pangu, self.run, self._images = pangu, run, images
@@ -174,6 +177,10 @@ class LayeredDisk:
         given = [value or WRITTEN for value in values] if values else [WRITTEN] * count
         yield self._begin(self._files_write(offset, length, given))
 
+    def preload(self, offset: int, length: int) -> Steps:
+        """See :meth:`~feitian_sim.services.ecs.program.BlockDevice.preload`."""
+        yield self._begin(self._preload(offset, length))
+
     def flush(self) -> Steps:
         """Make every write durable that was acknowledged before."""
         yield self._begin(self._flush())
@@ -209,6 +216,9 @@ class LayeredDisk:
     def _files_write(self, offset: int, length: int, values: Sequence[bytes]) -> Steps:
         yield from self._files[-1].write(offset, length, values)
 
+    def _preload(self, offset: int, length: int) -> Steps:
+        yield from self._files[-1].preload(offset, length)
+
     def _flush(self) -> Steps:
         yield from self._files[-1].flush()
 
@@ -221,7 +231,18 @@ class LayeredDisk:
                 found = [value or under for value, under in zip(found, below, strict=True)]
         if self._layers and not all(found):
             yield from self._read_layers(first, found)
+        if self.record.layers and self.record.layers[0] in self._images:
+            yield from self._read_image(self.record.layers[0], first, found)
         return tuple([b"" if value == WRITTEN else value for value in found])
+
+    def _read_image(self, path: str, first: int, found: Sequence[bytes]) -> Steps:
+        """Read the blocks of the image that have not been overwritten; neighbours in one read."""
+        assert self._pangu is not None, f"{self.path} is not open"
+        size_bytes = self._images[path]
+        places = [place for place, value in enumerate(found, first) if not value and place * BLOCK_BYTES < size_bytes]
+        for place, count in _runs(places):
+            offset = place * BLOCK_BYTES
+            yield from self._pangu.read_file(path, offset, min(count * BLOCK_BYTES, size_bytes - offset))
 
     def _read_layers(self, first: int, found: list[bytes]) -> Steps:
         """Read the blocks that no file has from the topmost layer that does; neighbours in one read."""

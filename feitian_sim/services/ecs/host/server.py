@@ -74,7 +74,7 @@ class EcsHost:
         #: What Fuxi holds for it: thousandths of cores and bytes of memory, by the worker that holds them.
         self._held: dict[Owner, tuple[int, int]] = {}
         self._cores = SharedCores(machine)
-        self._images = tuple([image_path(name) for name in parts.config.images])
+        self._images = {image_path(name): image.size for name, image in parts.config.images.items()}
         self.guests: dict[str, Guest] = {}
         self.process = ServerProcess(parts.kuafu, parts.identities, machine, HOST_ROLE, HOST_PORT)
         self.daemon = self.process.daemon

@@ -16,6 +16,8 @@ from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 
 Steps = Generator[Any, Any, Any]
+#: Segments that are created concurrently for preloaded data.
+_PRELOAD_BATCH = 64
 
 
 class ThinFile:
@@ -108,6 +110,20 @@ class ThinFile:
             yield from segment.write(start, here, values[done : done + count])
             done += count
 
+    def preload(self, offset: int, length: int) -> Steps:
+        """Create the segments of a range and mark it as written before the simulation (:meth:`BlockFile.preload`)."""
+        parts = list(self._parts(offset, length))
+        # The first segment creates the folder.
+        yield from self._preload_segment(*parts[0])
+        for first in range(1, len(parts), _PRELOAD_BATCH):
+            yield from self._concurrently(
+                [self._preload_segment(*part) for part in parts[first : first + _PRELOAD_BATCH]]
+            )
+
+    def _preload_segment(self, number: int, start: int, length: int) -> Steps:
+        segment = yield from self._segment(number)
+        yield from segment.preload(start, length)
+
     def flush(self) -> Steps:
         """Make every write durable that was acknowledged before."""
         numbers, self._unflushed = tuple(self._unflushed), {}
@@ -122,10 +138,14 @@ class ThinFile:
     def _each(self, numbers: Sequence[int], steps_of: Callable[[BlockFile], Steps]) -> Steps:
         """Do the same with several open segments at once."""
         opened = [segment for number in numbers if isinstance(segment := self._segments.get(number), BlockFile)]
-        if len(opened) == 1:
-            yield from steps_of(opened[0])
-        elif opened:
-            running = [self._sim.process(_caught(steps_of(segment))) for segment in opened]
+        yield from self._concurrently([steps_of(segment) for segment in opened])
+
+    def _concurrently(self, operations: Sequence[Steps]) -> Steps:
+        """Run operations concurrently. When all have ended, raises the first :class:`PanguError`, if any."""
+        if len(operations) == 1:
+            yield from operations[0]
+        elif operations:
+            running = [self._sim.process(_caught(operation)) for operation in operations]
             yield self._sim.all_of(running)
             for failure in [one.value for one in running if one.value is not None]:
                 raise failure

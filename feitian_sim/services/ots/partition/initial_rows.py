@@ -99,14 +99,14 @@ class InitialRows:
     def meta(self, file: InitialFile, name: str) -> FileMeta:
         """The sorted file that a file of the dataset is, under its name in the partition's folder."""
         table, rows = self._tables[file.table], file.end - file.first
-        size_bytes = -(-rows // self.rows_per_block(file.table)) * self._block_bytes
+        size_bytes = -(-rows // self.rows_per_block(file.table)) * max(self._block_bytes, table.row_bytes)
         low, high = table.key(file.first), table.key(file.end - 1) + b"\0"
         return FileMeta(name, 0, 0, low, high, size_bytes, size_bytes, 0, rows, 0, file.table, file.first)
 
     def index(self, meta: FileMeta) -> InitialIndex:
         """The index of a file of such rows."""
-        per_block = self.rows_per_block(meta.table)
-        return InitialIndex(self._tables[meta.table], meta.first_row, meta.rows, per_block, self._block_bytes)
+        table, per_block = self._tables[meta.table], self.rows_per_block(meta.table)
+        return InitialIndex(table, meta.first_row, meta.rows, per_block, max(self._block_bytes, table.row_bytes))
 
 
 class InitialIndex:
@@ -197,8 +197,8 @@ class InitialBlock:
 
 
 def rows_in_file(size_bytes: int, block_bytes: int, row_bytes: int) -> int:
-    """How many initial rows fit into a file of the dataset: each block has whole rows."""
-    return size_bytes // block_bytes * _rows_in_block(block_bytes, row_bytes)
+    """How many initial rows fit into a file of the dataset: each block has whole rows, or is one larger row."""
+    return size_bytes // max(block_bytes, row_bytes) * _rows_in_block(block_bytes, row_bytes)
 
 
 def _rows_in_block(block_bytes: int, row_bytes: int) -> int:

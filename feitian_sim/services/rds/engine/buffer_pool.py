@@ -72,6 +72,10 @@ class BufferPool:
         if not page.dirty_since:
             page.dirty_since = lsn
 
+    def preload(self, count: int) -> Steps:
+        """Put the first ``count`` pages on the disk, so that reading them costs what reading written pages costs."""
+        yield from self._file.preload(self._place(0), count * PAGE_BYTES)
+
     def fetch(self, number: int) -> Steps:
         """Read a page into memory, if it is not there."""
         under_way = self._reading.get(number) or self._writing.get(number)

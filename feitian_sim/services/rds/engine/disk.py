@@ -44,6 +44,10 @@ class Disk:
         """See :meth:`BlockDevice.write`."""
         yield from self._do(self._file.write(offset, length, values))
 
+    def preload(self, offset: int, length: int) -> Steps:
+        """See :meth:`BlockDevice.preload`."""
+        yield from self._do(self._file.preload(offset, length))
+
     def flush(self) -> Steps:
         """See :meth:`BlockDevice.flush`."""
         yield from self._do(self._file.flush())

@@ -106,6 +106,10 @@ class Storage:
             place = LogPlace(*place)
         self.applied_lsn = place.lsn
         yield from self.log.recover(place, [(epoch, first) for epoch, first in epochs])
+        if not headers:
+            # First boot. The header records that the initial pages are on the disk.
+            yield from self.pool.preload(self.layout.end)
+            yield from self._write_header(place)
         replayed = [one for one in self.log.tail if one.lsn > place.lsn]
         if not self.is_partial:
             for record in replayed:

@@ -1,7 +1,8 @@
 """Tables: a name, the size of a row, and the rows that are there at the beginning.
 
 The rows of the beginning are not written by anybody. A page that was never written has the content that a bulk load
-would have given it: it is computed when the page is first read, which costs the same read of the disk.
+would have given it: it is computed when the page is first read. Such pages are preloaded on the data disk
+(:meth:`~.buffer_pool.BufferPool.preload`), so they take the same space and cost the same read as written ones.
 """
 
 from __future__ import annotations
