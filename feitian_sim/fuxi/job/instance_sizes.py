@@ -78,7 +78,9 @@ def taken(edge: EdgePlan, output_bytes: Ints, consumers: int) -> Ints:
         source = np.arange(consumers) * producers // consumers
         shared: Ints = output_bytes[source] // np.bincount(source, minlength=producers)[source]
         return shared
-    # A shuffle: the parts differ by at most one byte, so that they add up.
+    if edge.shares:
+        return (total * np.array(edge.shares)).astype(np.int64)
+    # An even shuffle: the parts differ by at most one byte, so that they add up.
     return total // consumers + (np.arange(consumers) < total % consumers).astype(np.int64)
 
 

@@ -27,6 +27,8 @@ class EdgePlan:
     source: int
     stream: bool = False
     pattern: Pattern = "shuffle"
+    #: For a skewed shuffle of local outputs, the share of each output that each consumer reads; empty: equal parts.
+    shares: tuple[float, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -46,7 +46,7 @@ class Offer:
     All consumers with the same offer share it; it never changes.
     """
 
-    __slots__ = ("_by_machine", "app", "instances", "machines", "mean_bytes", "sizes", "task")
+    __slots__ = ("_by_machine", "app", "instances", "is_hot", "machines", "mean_bytes", "sizes", "task")
 
     def __init__(self, app: str, task: int, instances: Ints, machines: Ints, sizes: Ints) -> None:
         self.app = app
@@ -54,6 +54,8 @@ class Offer:
         self.instances = instances
         self.machines = machines
         self.sizes = sizes
+        #: Whether the consumer reads far more than the others. It joins no bundle, so that its own NIC limits it.
+        self.is_hot = False
         #: The mean size of the consumer's part of one output.
         self.mean_bytes = max(1, int(sizes.sum()) // max(1, len(sizes)))
         self._by_machine: list[tuple[int, int]] | None = None
@@ -118,7 +120,7 @@ class Shuffles:
         sources = offer.by_machine()
         if not sources:
             owner.run(done, self._lost(offer))
-        elif len(sources) * consumers > self.config.bundle_above:
+        elif len(sources) * consumers > self.config.bundle_above and not offer.is_hot:
             self._bundles.pull(machine, owner, offer, lambda: done(self._lost(offer)), parts)
         else:
             _Pull(self, self._datacenter, machine, owner, offer, done, parts).start()

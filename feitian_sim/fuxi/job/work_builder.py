@@ -20,6 +20,8 @@ from feitian_sim.kernel import Stream
 
 #: A consumer along a stream gets an offer when one producer in this many is new to it, or when it then has all.
 _ROUND = 10
+#: A consumer is hot if it reads more than this multiple of the mean. Source: Spark, skewJoin.skewedPartitionFactor.
+_HOT = 5
 
 
 class WorkBuilder:
@@ -173,7 +175,7 @@ class WorkBuilder:
             self._offers.clear()
             self._fresh_at = now
         key = (number, place, have)
-        shared = edge.pattern != "one-to-one"
+        shared = edge.pattern != "one-to-one" and not edge.shares
         if shared and key in self._offers:
             return self._offers[key]
         first, last = sources_of(edge, instance, source.table.count, task.table.count)
@@ -181,12 +183,15 @@ class WorkBuilder:
         if have:
             there = there[~_bits(have, source.table.count)[there]]
         sizes = source.sizes.output_bytes[there]
-        if edge.pattern == "shuffle":
+        if edge.shares:
+            sizes = (sizes * edge.shares[instance]).astype(np.int64)
+        elif edge.pattern == "shuffle":
             sizes = sizes // task.table.count
         elif edge.pattern == "one-to-one" and source.table.count < task.table.count:
             parts, _ = _parts(edge, instance, first, source.table.count, task.table.count)
             sizes = sizes // parts
         offer = Offer(self._app, edge.source, there, np.asarray(source.table.machine)[there].astype(np.int64), sizes)
+        offer.is_hot = bool(edge.shares) and edge.shares[instance] * task.table.count > _HOT
         if shared:
             self._offers[key] = offer
         return offer

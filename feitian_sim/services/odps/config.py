@@ -39,11 +39,28 @@ class ProjectConfig(StrictModel):
 class ColumnStatisticsConfig(StrictModel):
     """Statistics of a column."""
 
-    distinct: float | None = Field(default=None, gt=0, description="Different values (count); default: unknown.")
+    distinct: float | None = Field(
+        default=None,
+        gt=0,
+        description="Different values other than NULL (count), taken as equally frequent. Few of them skew a shuffle by "
+        "this column. Default: as many as fit between low and high for integers and dates, 2 for BOOLEAN, else unknown.",
+    )
     width: float | None = Field(default=None, gt=0, description="Mean size of a value (bytes); default: by its type.")
-    nulls: Ratio = Field(default=0.0, description="Share of rows without a value (ratio); default 0.")
+    nulls: Ratio = Field(
+        default=0.0,
+        description="Share of rows without a value (ratio); default 0. A shuffle by this column sends them all to one "
+        "instance.",
+    )
     low: float | None = Field(default=None, description="Lowest value (number, or days since 1970); default: unknown.")
     high: float | None = Field(default=None, description="Highest value, likewise; default: unknown.")
+
+    @model_validator(mode="after")
+    def _bounds_form_a_range(self) -> ColumnStatisticsConfig:
+        if (self.low is None) != (self.high is None):
+            raise ValueError("low and high have an effect only together: give both, or neither")
+        if self.low is not None and self.high is not None and self.low > self.high:
+            raise ValueError(f"low ({self.low:g}) is above high ({self.high:g}): swap them")
+        return self
 
 
 class TableConfig(StrictModel):

@@ -8,11 +8,11 @@ from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
 
-_NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seconds each", "sql")
+_NAMES = ("stage", "reads", "instances", "input", "rows out", "bytes out", "seconds each", "seconds max", "sql")
 
 
 def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]]:
-    """Names of the columns, and a row for each stage. A time is that of an instance on a free machine."""
+    """Column names, and a row for each stage. Times are of the mean and the slowest instance, on a free machine."""
     if compiled.plan is None:
         return ("statement",), (("it runs on the master alone",),)
     rows = []
@@ -26,6 +26,7 @@ def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...],
                 f"{stage.rows_estimate:.0f}",
                 rounded_size(int(stage.bytes_estimate)),
                 f"{cost.compute_ns / SECOND:.1f}",
+                f"{cost.max_compute_ns / SECOND:.1f}",
                 stage.sql,
             )
         )

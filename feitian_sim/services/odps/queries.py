@@ -267,6 +267,11 @@ class Queries:
             there = {one.values: one for one in stored.partitions}
         if asked.figures:
             table = replace(table, figures=asked.figures)
+        elif compiled.plan is not None and not compiled.has_rows and _replaces_all_rows(statement, table, there):
+            # Later queries see the widths and the skew that were estimated for these rows.
+            columns = zip(table.columns, compiled.plan.stages[-1].statistics, strict=False)
+            figures = [(name, c.distinct, c.width_bytes, c.null_ratio, c.low, c.high) for (name, _), c in columns]
+            table = replace(table, figures=tuple(figures))
         files: dict[tuple[str, ...], list[tuple[str, int, int]]] = {}
         if not isinstance(statement, s.Insert):
             files[()] = []
@@ -310,6 +315,12 @@ class Queries:
 def _app(query: str) -> str:
     """The name of a query's job."""
     return f"odps.{query}"
+
+
+def _replaces_all_rows(statement: s.Statement, table: Table, partitions: Mapping[tuple[str, ...], Partition]) -> bool:
+    """Whether the table has no other rows after the statement than those that it writes."""
+    overwrites = isinstance(statement, s.Insert) and statement.overwrite and not table.partitioned_by
+    return overwrites or not any(rows for partition in partitions.values() for _, _, rows in partition.files)
 
 
 def _created(statement: s.Statement) -> s.CreateTable:

@@ -5,11 +5,14 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
+import numpy as np
+
 from feitian_sim.fuxi.job.data_program import JobCommitter
 from feitian_sim.fuxi.job.plan import EdgePlan, JobPlan, TaskPlan
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.map_reduce import MapReduceProgram, ProgramStage
+from feitian_sim.services.odps.sql.skew import instance_shares
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
 from feitian_sim.services.odps.stage_program import DataStage, SizedStage, TableFile, Target, compute_time_ns, pattern_of
 from feitian_sim.services.odps.stored_table import StoredTable
@@ -17,11 +20,13 @@ from feitian_sim.services.odps.stored_table import StoredTable
 
 @dataclass(frozen=True, slots=True)
 class StageCost:
-    """What a stage is expected to cost: its instances, the bytes that they read, and the computing time of one."""
+    """What a stage is expected to cost: its instances, the bytes that they read, and the mean and the largest computing
+    time of an instance."""
 
     instances: int
     read_bytes: int
     compute_ns: int
+    max_compute_ns: int
 
 
 class JobBuilder:
@@ -61,15 +66,20 @@ class JobBuilder:
         found: dict[Stage, StageCost] = {}
         for stage in plan.stages:
             count = counts[stage.name]
-            scanned = taken = 0
+            scanned = 0
+            taken = np.zeros(count, dtype=np.int64)
             for one in stage.inputs:
                 if isinstance(one, TableInput):
                     scanned += self._scanned_bytes(one, tables)
                 else:
-                    copies = count if pattern_of(stage, one) == "broadcast" else 1
-                    taken += copies * int(stages[one.stage].bytes_estimate)
-            compute_ns = compute_time_ns(self._config.costs, scanned // count, taken // count)
-            found[stage] = StageCost(count, scanned + taken, compute_ns)
+                    source, pattern = stages[one.stage], pattern_of(stage, one)
+                    skew = source.shuffle_skew if pattern == "shuffle" else source.output_skew
+                    shares = (1.0,) if pattern == "broadcast" else instance_shares(skew, count) or (1 / count,)
+                    taken += (source.bytes_estimate * np.array(shares)).astype(np.int64)
+            total = int(taken.sum())
+            mean_ns = compute_time_ns(self._config.costs, scanned // count, total // count)
+            max_ns = compute_time_ns(self._config.costs, scanned // count, int(taken.max()))
+            found[stage] = StageCost(count, scanned + total, mean_ns, max_ns)
         return found
 
     def read_bytes(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> int:
@@ -114,7 +124,7 @@ class JobBuilder:
                     stage.name,
                     count,
                     self._vector,
-                    edges=_edges(stage, places),
+                    edges=_edges(stage, places, sources, count),
                     files=tuple(files),
                     split_bytes=max(1, -(-total_bytes // count)) if files else 0,
                     output_path=folder if is_last else "",
@@ -144,9 +154,12 @@ class JobBuilder:
         return DataStage(*parts) if own is None else ProgramStage(own, *parts)
 
 
-def _edges(stage: Stage, places: Mapping[str, int]) -> tuple[EdgePlan, ...]:
+def _edges(stage: Stage, places: Mapping[str, int], sources: Mapping[str, Stage], instances: int) -> tuple[EdgePlan, ...]:
     """The edges from earlier stages. One that is read twice in the same way is sent once."""
-    edges = (
-        EdgePlan(places[one.stage], pattern=pattern_of(stage, one)) for one in stage.inputs if isinstance(one, StageInput)
-    )
+    edges = []
+    for source in stage.inputs:
+        if isinstance(source, StageInput):
+            pattern = pattern_of(stage, source)
+            shares = instance_shares(sources[source.stage].shuffle_skew, instances) if pattern == "shuffle" else ()
+            edges.append(EdgePlan(places[source.stage], pattern=pattern, shares=shares))
     return tuple(dict.fromkeys(edges))

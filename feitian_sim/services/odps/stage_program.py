@@ -22,6 +22,7 @@ from feitian_sim.services.odps.config import CostConfig
 from feitian_sim.services.odps.rows import Rows
 from feitian_sim.services.odps.sql.engine import run_stage
 from feitian_sim.services.odps.sql.errors import SqlError
+from feitian_sim.services.odps.sql.skew import instance_shares
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
 from feitian_sim.services.odps.sql.types import arrow_type
 
@@ -77,7 +78,9 @@ class SizedStage:
         return compute_time_ns(self._costs, self.read_bytes(instance), sum(instance.taken.values()))
 
     def output_bytes(self, instance: InstanceSight) -> int:
-        """Its share of the estimated output."""
+        """Its share of the estimated output: that of the keys that it receives."""
+        if shares := instance_shares(self.stage.output_skew, instance.instances):
+            return max(1, int(self.stage.bytes_estimate * shares[instance.number]))
         return max(1, int(self.stage.bytes_estimate) // instance.instances)
 
 

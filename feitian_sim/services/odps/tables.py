@@ -128,6 +128,20 @@ def _files(rows: pa.Table, count: int) -> tuple[tuple[int, int, Rows | None], ..
     return tuple((part.size_bytes, part.table.num_rows, part) for part in parts)
 
 
+def _distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
+    """The distinct values of a column: as given, or as many as its type and its bounds allow."""
+    if statistics.distinct is not None:
+        return statistics.distinct
+    arrow = arrow_type(kind)
+    if (
+        statistics.low is not None
+        and statistics.high is not None
+        and (pa.types.is_integer(arrow) or pa.types.is_date(arrow))
+    ):
+        return statistics.high - statistics.low + 1
+    return 2.0 if pa.types.is_boolean(arrow) else None
+
+
 def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
     """A table of which only statistics are known."""
     assert config.rows is not None, "a table without a file has a number of rows"
@@ -138,7 +152,7 @@ def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, t
     figures: list[ColumnFigures] = []
     for one in columns:
         of = known.get(one.name, ColumnStatisticsConfig())
-        figures.append((one.name, of.distinct, of.width or value_width(one.type), of.nulls, of.low, of.high))
+        figures.append((one.name, _distinct(of, one.type), of.width or value_width(one.type), of.nulls, of.low, of.high))
     name = config.name.lower()
     table = Table(
         f"{config.project}.{name}",

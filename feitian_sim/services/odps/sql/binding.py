@@ -19,7 +19,7 @@ from sqlglot.schema import MappingSchema
 
 from feitian_sim.services.odps.sql.dialect import MaxCompute
 from feitian_sim.services.odps.sql.errors import NO_TABLE, SqlError, refusal, suggestion
-from feitian_sim.services.odps.sql.functions import for_engine
+from feitian_sim.services.odps.sql.functions import RANDOM, for_engine
 from feitian_sim.services.odps.sql.rows import column
 
 if TYPE_CHECKING:
@@ -36,8 +36,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     if sample := query.find(exp.TableSample):
         raise refusal("TABLESAMPLE is refused: a run must give the same answer again", sample)
     for select in list(query.find_all(exp.Select)):
-        for part in ("distribute", "cluster", "sort"):
-            select.set(part, None)  # where rows lie, which is no part of an answer
+        _unify_distribution(select)
         _write_out_semi_joins(select)
         if hint := select.args.get("hint"):
             hints = [h for h in hint.expressions if h.name.upper() in ("MAPJOIN", "BROADCAST", "BROADCASTJOIN")]
@@ -63,7 +62,25 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     bound = for_engine(bound)
     for limited in list(bound.find_all(exp.Query)):
         _break_ties(limited, root=limited is bound)
+    for select in bound.find_all(exp.Select):
+        # Where rows are placed is no part of an answer: only the planner sees it.
+        if distribute := select.args.get("distribute"):
+            select.meta["distribute"] = tuple(key.this.copy() for key in distribute.pop().expressions)
+        if select.meta.pop("distribute_evenly", False):
+            select.meta["distribute"] = tuple(column(name) for name in select.named_selects)
     return bound
+
+
+def _unify_distribution(select: exp.Select) -> None:
+    """Rewrite CLUSTER BY as DISTRIBUTE BY, and drop SORT BY. A random key becomes a shuffle by all output columns."""
+    clause = select.args.get("distribute") or select.args.get("cluster")
+    for part in ("distribute", "cluster", "sort"):
+        select.set(part, None)
+    if clause and clause.find(*RANDOM):
+        select.meta["distribute_evenly"] = True
+    elif clause:
+        keys = [key if isinstance(key, exp.Ordered) else exp.Ordered(this=key) for key in clause.expressions]
+        select.set("distribute", exp.Distribute(expressions=keys))
 
 
 def _table_of(query: exp.Query, alias: str) -> exp.Table:

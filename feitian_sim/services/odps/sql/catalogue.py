@@ -39,6 +39,8 @@ class ColumnStatistics:
     """Figures of one column; None where they are not known.
 
     `width_bytes` is the mean length of a value. `low` and `high` are numbers; dates count in days since 1970.
+    `distinct` does not count NULL. `groups` is set where the other values are not equally frequent, as after COALESCE:
+    for each group of equally frequent values, its share of the rows that are not NULL and its number of values.
     """
 
     distinct: float | None = None
@@ -46,6 +48,7 @@ class ColumnStatistics:
     null_ratio: float = 0.0
     low: float | None = None
     high: float | None = None
+    groups: tuple[tuple[float, float], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

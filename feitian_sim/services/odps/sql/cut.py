@@ -9,6 +9,7 @@ data for which its result is right:
 * a correlated subquery: as a join of the query's rows with those of the subquery, by the keys that correlate them;
 * a grouping: partial values before the shuffle where the functions allow it;
 * DISTINCT and set operations: shuffled by all columns; windows: by their PARTITION BY;
+* DISTRIBUTE BY and CLUSTER BY: shuffled by their keys;
 * ORDER BY with LIMIT: each instance's first rows, then the first of these on one instance.
 
 What is none of these is computed on one instance, which gets all rows of the tables.
@@ -25,10 +26,18 @@ from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
 from feitian_sim.services.odps.sql.conditions import conjuncts, equal_pairs, family, has_query, tables_of
 from feitian_sim.services.odps.sql.engine import matching
 from feitian_sim.services.odps.sql.errors import refusal
-from feitian_sim.services.odps.sql.estimates import NOTHING, UNKNOWN_ROWS, width_bytes, with_width
+from feitian_sim.services.odps.sql.estimates import (
+    NOTHING,
+    UNKNOWN_ROWS,
+    known_statistics,
+    union_statistics,
+    width_bytes,
+    with_width,
+)
 from feitian_sim.services.odps.sql.grouping import aggregates_in, distinct, grouped, windowed
 from feitian_sim.services.odps.sql.joins import Joiner, join_order, pairs_in_place
 from feitian_sim.services.odps.sql.rows import SINGLE, UNKNOWN, Rows, column, identifier
+from feitian_sim.services.odps.sql.skew import aggregated, normalised
 from feitian_sim.services.odps.sql.stage_writer import Form, StageWriter
 from feitian_sim.services.odps.sql.stages import StageInput, TableInput
 
@@ -187,11 +196,12 @@ class _Cutter:
         outputs: dict[Expr, Expr] = {column(s.alias_or_name): _bare(s.unalias()) for s in select.selects}
         keys = select.args["group"].expressions if select.args.get("group") else []
         having, qualify = (conjuncts(_condition(select, part)) for part in ("having", "qualify"))
-        upper = [*outputs.values(), *order, *having, *qualify]
+        distribute = [_bare(key) for key in select.meta.get("distribute", ())]
+        upper = [*outputs.values(), *order, *having, *qualify, *distribute]
         rows = self._from(select, [*keys, *upper])
         aggregates = aggregates_in(upper)
         windows = [w for e in upper for w in e.find_all(exp.Window)]
-        if any(has_query(e) for e in (*keys, *aggregates, *windows, *order)):
+        if any(has_query(e) for e in (*keys, *aggregates, *windows, *order, *distribute)):
             raise Unplanned
         if aggregates or keys:
             rows = grouped(self.writer, rows, keys, aggregates)
@@ -200,15 +210,18 @@ class _Cutter:
         rows = self._filtered(rows, qualify, upper)
         stay = False
         for name, output in outputs.items():
-            rows, outputs[name] = self._embedded(rows, output, [*outputs.values(), *order], stay=stay)
+            rows, outputs[name] = self._embedded(rows, output, [*outputs.values(), *order, *distribute], stay=stay)
             stay = stay or has_query(output)
-        known = {name: rows.statistics[output] for name, output in outputs.items() if output in rows.statistics}
+        derived = known_statistics(outputs.values(), rows.statistics)
+        known = {name: derived[output] for name, output in outputs.items() if output in derived}
         places = {name: rows.place(output) for name, output in outputs.items()}
         rows = replace(rows, places=rows.places | places, statistics=rows.statistics | known)
         if select.args.get("distinct"):
             rows = distinct(self.writer, rows, list(outputs))
             # Its ORDER BY may name a column of the result by what the column is made of.
             rows = replace(rows, places={output: rows.places[name] for name, output in outputs.items()} | rows.places)
+        if distribute and not rows.is_constant:
+            rows = self.writer.cut(rows, [*outputs, *order], by=distribute)
         return rows
 
     def _filtered(self, rows: Rows, conditions: Sequence[Expr], later: Sequence[Expr]) -> Rows:
@@ -428,6 +441,12 @@ class _Cutter:
         inputs = (*sides[0].inputs, *(i for i in sides[1].inputs if i not in sides[0].inputs))
         count = sides[0].count + sides[1].count if is_union else sides[0].count
         rows = self.writer.relation(together, outputs, inputs, spread, count)
+        if is_union:
+            statistics = union_statistics(sides, names)
+            skew = normalised([replace(entry, share=entry.share * side.count) for side in sides for entry in side.skew])
+            rows = replace(rows, statistics=statistics, skew=skew if all(side.skew for side in sides) else ())
+        else:
+            rows = replace(rows, statistics=sides[0].statistics, skew=aggregated(sides[0].skew, count))
         return distinct(self.writer, rows, list(outputs)) if is_union and is_distinct else rows
 
 

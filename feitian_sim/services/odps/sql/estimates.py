@@ -7,22 +7,25 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import lru_cache
-from math import prod
+from math import inf, prod
 from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
+from feitian_sim.services.odps.sql.conditions import within
+from feitian_sim.services.odps.sql.skew import NULL, KeyClasses, aggregated, key_classes
 
 if TYPE_CHECKING:
-    from collections.abc import Mapping, Sequence
+    from collections.abc import Iterable, Mapping, Sequence
 
     from sqlglot.expressions import Expr
 
     from feitian_sim.services.odps.sql.rows import Rows
 
     Statistics = Mapping[Expr, ColumnStatistics]
+    Pairs = list[tuple[Expr, Expr]]
 
 #: Rows of a table without statistics.
 UNKNOWN_ROWS = 1_000_000
@@ -38,6 +41,12 @@ WIDTHS = {
 }  # fmt: skip
 
 NOTHING = ColumnStatistics()
+#: An expression without any of these is a constant.
+_VARIABLE = (exp.Column, exp.AggFunc, exp.Window, exp.Query)
+#: The number of values of each part of a date or time.
+_DATE_PARTS = {"quarter": 4.0, "month": 12.0, "day": 31.0, "dayofweek": 7.0, "hour": 24.0, "minute": 60.0}
+#: Conditions that do not hold, and neither does their negation, if an operand is NULL.
+_COMPARISONS = (exp.EQ, exp.NEQ, exp.LT, exp.LTE, exp.GT, exp.GTE, exp.Like, exp.In, exp.Between)
 
 
 def width_bytes(kind: str) -> float:
@@ -47,11 +56,30 @@ def width_bytes(kind: str) -> float:
 
 def row_bytes(names: Sequence[Expr], statistics: Statistics) -> float:
     """The length of a row with these values; eight bytes for each that is not a column."""
-    return plain_sum(statistics[name].width_bytes or TEXT_BYTES if name in statistics else 8.0 for name in names)
+    return plain_sum(statistics.get(name, NOTHING).width_bytes or 8.0 for name in names)
 
 
 def selectivity(condition: Expr, statistics: Statistics) -> float:
     """The share of rows for which the condition holds."""
+    return _not_null(_operands(condition), statistics) * _selectivity_of_values(condition, statistics)
+
+
+def _operands(condition: Expr) -> list[Expr]:
+    """The operands that must not be NULL for a comparison or its negation to hold; none for other conditions."""
+    if isinstance(condition, exp.Not):
+        condition = condition.this.unnest()
+    if not isinstance(condition, _COMPARISONS):
+        return []
+    return [side.unnest() for side in (condition.this, condition.expression) if side is not None]
+
+
+def _not_null(expressions: Iterable[Expr], statistics: Statistics) -> float:
+    """The share of rows in which none of the expressions is NULL."""
+    return prod((1 - statistics_of(expression, statistics).null_ratio for expression in expressions), start=1.0)
+
+
+def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
+    """The share for which the condition holds, of the rows in which its :func:`_operands` are not NULL."""
     match condition:
         case exp.Paren():
             return selectivity(condition.this, statistics)
@@ -61,7 +89,7 @@ def selectivity(condition: Expr, statistics: Statistics) -> float:
             one, two = selectivity(condition.this, statistics), selectivity(condition.expression, statistics)
             return one + two - one * two
         case exp.Not():
-            return 1 - selectivity(condition.this, statistics)
+            return 1 - _selectivity_of_values(condition.this.unnest(), statistics)
         case exp.EQ():
             sides = (condition.this, condition.expression)
             return 1 / max(
@@ -81,7 +109,7 @@ def selectivity(condition: Expr, statistics: Statistics) -> float:
                 return BETWEEN
             return max(0.0, _below(condition.this, high, statistics) - _below(condition.this, low, statistics))
         case exp.Is():
-            return statistics.get(condition.this, NOTHING).null_ratio
+            return statistics_of(condition.this, statistics).null_ratio
     return RANGE
 
 
@@ -100,11 +128,19 @@ def _below(small: Expr, large: Expr, statistics: Statistics) -> float:
 def narrowed(condition: Expr, statistics: Statistics) -> dict[Expr, ColumnStatistics]:
     """The statistics of the rows for which the condition holds: a column compared with a constant has fewer values."""
     changed = dict(statistics)
+    for operand in _operands(condition):
+        if operand in statistics:
+            changed[operand] = replace(statistics[operand], null_ratio=0.0)
+    if (tested := _null_test(condition)) is not None and tested.this in statistics:
+        changed[tested.this] = replace(statistics[tested.this], null_ratio=0.0 if isinstance(condition, exp.Not) else 1.0)
     match condition:
+        case exp.In() if condition.expressions and condition.this in statistics:
+            values = min(len(condition.expressions), distinct(condition.this, statistics, inf))
+            changed[condition.this] = replace(changed[condition.this], distinct=values, groups=())
         case exp.EQ():
             for side, other in ((condition.this, condition.expression), (condition.expression, condition.this)):
                 if side in statistics and not other.find(exp.Column):
-                    changed[side] = replace(statistics[side], distinct=1.0)
+                    changed[side] = replace(changed[side], distinct=1.0, groups=())
         case exp.LT() | exp.LTE() | exp.GT() | exp.GTE():
             small, large = condition.this, condition.expression
             if isinstance(condition, exp.GT | exp.GTE):
@@ -141,37 +177,217 @@ def number_of(constant: Expr) -> float | None:
     return constant_number(constant.sql(dialect="duckdb"))
 
 
+def statistics_of(expression: Expr, statistics: Statistics) -> ColumnStatistics:
+    """The statistics of an expression, derived from those of its columns; `NOTHING` if they cannot be derived."""
+    if expression in statistics:
+        return statistics[expression]
+    match expression:
+        case exp.Paren():
+            return statistics_of(expression.this, statistics)
+        case exp.Null():
+            return ColumnStatistics(distinct=1.0, null_ratio=1.0)
+        case _ if not expression.find(*_VARIABLE):
+            return ColumnStatistics(distinct=1.0)
+        case exp.Column() | exp.AggFunc() | exp.Window() | exp.Query() | exp.Subquery():
+            return NOTHING
+        case exp.Coalesce():
+            parts, remaining = [], 1.0
+            for argument in (expression.this, *expression.expressions):
+                known = statistics_of(argument, statistics)
+                parts.append((remaining * (1 - known.null_ratio), replace(known, null_ratio=0.0)))
+                remaining *= known.null_ratio
+            return _mixture([*parts, (remaining, ColumnStatistics(null_ratio=1.0))])
+        case exp.Case() | exp.If():
+            return _conditional(expression, statistics)
+        case exp.Is():
+            return ColumnStatistics(distinct=2.0)
+    # Any other function is NULL if an argument is, and has at most one value for each combination of arguments.
+    arguments = [statistics_of(part, statistics) for part in expression.iter_expressions() if part.find(*_VARIABLE)]
+    values = prod(inf if known.distinct is None else known.distinct for known in arguments)
+    limit = _max_results(expression, statistics)
+    return ColumnStatistics(
+        distinct=_finite(min(values, limit)),
+        null_ratio=1 - prod(1 - known.null_ratio for known in arguments),
+        groups=tuple((share, min(keys, limit)) for share, keys in arguments[0].groups) if len(arguments) == 1 else (),
+    )
+
+
+def _max_results(function: Expr, statistics: Statistics) -> float:
+    """The number of different results that a function can have, if it is known to have few; otherwise infinity."""
+    if isinstance(function, exp.Predicate):
+        return 2.0
+    name = (function.name if isinstance(function, exp.Anonymous | exp.Extract) else function.key).lower()
+    if name in ("mod", "pmod"):
+        *_, divisor = function.iter_expressions()
+        return inf if divisor.find(*_VARIABLE) else abs(number_of(divisor) or inf)
+    if name == "year" and (date := function.find(exp.Column)) is not None:
+        known = statistics.get(date, NOTHING)
+        if known.low is not None and known.high is not None:
+            return (known.high - known.low) // 365.25 + 1
+    return _DATE_PARTS.get(name, inf)
+
+
+def _conditional(expression: exp.Case | exp.If, statistics: Statistics) -> ColumnStatistics:
+    """The statistics of CASE or IF. Branches are weighted only by tests for NULL: a guess would invent skew."""
+    is_case = isinstance(expression, exp.Case)
+    branches = expression.args["ifs"] if is_case else [expression]
+    default = expression.args.get("default" if is_case else "false") or exp.null()
+    if len(branches) == 1 and (tested := _null_test(branches[0].this)) is not None:
+        condition = branches[0].this.unnest()
+        share = selectivity(condition, statistics)
+        opposite = tested if isinstance(condition, exp.Not) else exp.Not(this=tested.copy())
+        then = statistics_of(branches[0].args["true"], narrowed(condition, statistics))
+        return _mixture([(share, then), (1 - share, statistics_of(default, narrowed(opposite, statistics)))])
+    values = [statistics_of(value, statistics).distinct for value in (*(b.args["true"] for b in branches), default)]
+    return ColumnStatistics(distinct=_finite(plain_sum(inf if count is None else count for count in values)))
+
+
+def _null_test(condition: Expr) -> exp.Is | None:
+    """`x IS NULL`, if the condition is that or its negation."""
+    condition = condition.unnest()
+    inner = condition.this.unnest() if isinstance(condition, exp.Not) else condition
+    return inner if isinstance(inner, exp.Is) and isinstance(inner.expression, exp.Null) else None
+
+
+def _mixture(parts: Sequence[tuple[float, ColumnStatistics]]) -> ColumnStatistics:
+    """The statistics of a column whose rows come from several sources with different values, each with its share."""
+    groups = [
+        (weight * (1 - known.null_ratio) * share, keys)
+        for weight, known in parts
+        for share, keys in known.groups or ((1.0, known.distinct or inf),)
+    ]
+    groups = [group for group in groups if group[0] > 0]
+    total = plain_sum(share for share, _ in groups)
+    return ColumnStatistics(
+        distinct=_finite(plain_sum(keys for _, keys in groups)),
+        width_bytes=max((known.width_bytes for _, known in parts if known.width_bytes is not None), default=None),
+        null_ratio=plain_sum(weight * known.null_ratio for weight, known in parts),
+        groups=tuple((share / total, keys) for share, keys in groups) if len(groups) > 1 else (),
+    )
+
+
+def _finite(count: float) -> float | None:
+    return max(1.0, count) if count < inf else None
+
+
+def known_statistics(expressions: Iterable[Expr], statistics: Statistics) -> dict[Expr, ColumnStatistics]:
+    """The statistics of those expressions about which something is known."""
+    return {
+        expression: known for expression in expressions if (known := statistics_of(expression, statistics)) != NOTHING
+    }
+
+
+def union_statistics(sides: Sequence[Rows], names: Sequence[Sequence[Expr]]) -> dict[Expr, ColumnStatistics]:
+    """The statistics of a UNION ALL, by its first side's names. Sides with equally many values have the same ones."""
+    total = plain_sum(max(1.0, side.count) for side in sides)
+    found = {}
+    for columns in zip(*names, strict=True):
+        parts = [
+            (max(1.0, side.count) / total, side.statistics.get(c, NOTHING))
+            for side, c in zip(sides, columns, strict=True)
+        ]
+        first, mixed = parts[0][1], _mixture(parts)
+        if all((known.distinct, known.groups) == (first.distinct, first.groups) for _, known in parts):
+            mixed = replace(mixed, distinct=first.distinct, groups=first.groups)
+        if all(known.width_bytes for _, known in parts):
+            mixed = replace(mixed, width_bytes=plain_sum(weight * (known.width_bytes or 0.0) for weight, known in parts))
+        found[columns[0]] = mixed
+    return found
+
+
 def distinct(expression: Expr, statistics: Statistics, default: float) -> float:
     """The number of distinct values, at least 1."""
-    found = statistics.get(expression, NOTHING).distinct
+    found = statistics_of(expression, statistics).distinct
     return max(1.0, default if found is None else found)
 
 
-def join_count(left: Rows, right: Rows, kind: str, pairs: list[tuple[Expr, Expr]], on: list[Expr]) -> float:
-    """The number of rows of a join: each row meets those with its key among the distinct keys of the larger side.
+def null_rejecting(pairs: Pairs, on: list[Expr]) -> Pairs:
+    """The keys of a join for which NULL matches nothing: those that are not compared with `<=>`."""
+    safe = [side.unnest() for c in on if isinstance(c, exp.NullSafeEQ) for side in (c.this, c.expression)]
+    return [pair for pair in pairs if pair[0] not in safe]
 
-    Conditions of `on` that are no keys keep a share of these.
-    """
+
+def _key_count(rows: Rows, key: Expr) -> float:
+    return max(1.0, min(rows.count, distinct(key, rows.statistics, rows.count)))
+
+
+def _inner_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
     statistics = {**left.statistics, **right.statistics}
     others = [c for c in on if not any(one in (c.this, c.expression) for one, _ in pairs)]
     count = left.count * right.count * prod(selectivity(c, statistics) for c in others)
     for one, two in pairs:
-        keys = max(
-            min(left.count, distinct(one, left.statistics, left.count)),
-            min(right.count, distinct(two, right.statistics, right.count)),
-        )
-        count /= max(1.0, keys)
-    if kind == "FULL":
-        return max(count, left.count, right.count)
-    return max(count, left.count) if kind == "LEFT" else count
+        count /= max(_key_count(left, one), _key_count(right, two))
+    return count * _not_null([key for pair in null_rejecting(pairs, on) for key in pair], statistics)
+
+
+def _unmatched_count(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inner_count: float) -> float:
+    """The rows of one side of a join that find no match: their key is NULL, or the other side has fewer keys."""
+    own = [pair if within(pair[0], rows.tables) else pair[::-1] for pair in pairs]
+    matched = prod(min(1.0, _key_count(other, two) / _key_count(rows, one)) for one, two in own)
+    matched *= _not_null([key for pair in null_rejecting(pairs, on) for key in pair], rows.statistics)
+    return rows.count - min(inner_count, rows.count * matched)
+
+
+def _join_counts(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> tuple[float, float, float]:
+    """The rows of a join that have both sides, only the left one, and only the right one."""
+    inner = _inner_count(left, right, pairs, on)
+    left_only = _unmatched_count(left, right, pairs, on, inner) if kind != "INNER" else 0.0
+    return inner, left_only, _unmatched_count(right, left, pairs, on, inner) if kind == "FULL" else 0.0
+
+
+def join_count(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> float:
+    """The number of rows of a join: each row meets those with its key among the distinct keys of the larger side.
+
+    NULL keys meet nothing. Conditions of `on` that are no keys keep a share of the rows.
+    """
+    return plain_sum(_join_counts(left, right, kind, pairs, on))
+
+
+def joined_statistics(left: Rows, right: Rows, kind: str, pairs: Pairs, on: list[Expr]) -> dict[Expr, ColumnStatistics]:
+    """The statistics after a join. Matched rows have no NULL keys; an outer join pads the others with NULL."""
+    inner, left_only, right_only = _join_counts(left, right, kind, pairs, on)
+    total = inner + left_only + right_only
+    keys = [key for pair in null_rejecting(pairs, on) for key in pair]
+    found = {}
+    for side, own_only, padded in ((left, left_only, right_only), (right, right_only, left_only)):
+        for name, known in side.statistics.items():
+            nulls = (inner + own_only) * known.null_ratio
+            if name in keys:
+                nulls = min(own_only, side.count * known.null_ratio)
+            found[name] = replace(known, null_ratio=min(1.0, (nulls + padded) / total)) if total else known
+    return found
+
+
+def _classes(rows: Rows, keys: Sequence[Expr], default_distinct: float) -> KeyClasses:
+    """The distribution of the rows over these keys; no class has more keys than rows."""
+    classes = key_classes([statistics_of(key, rows.statistics) for key in keys], default_distinct)
+    return tuple(replace(entry, keys=min(entry.keys, entry.share * max(1.0, rows.count))) for entry in classes)
+
+
+def shuffle_skew(rows: Rows, keys: Sequence[Expr]) -> KeyClasses:
+    """The distribution of the rows over the keys of a shuffle. Keys without statistics count as unique."""
+    return _classes(rows, keys, inf) if keys else ()
 
 
 def group_count(rows: Rows, keys: Sequence[Expr]) -> float:
-    """The number of groups: at most the product of the keys' distinct values, and at most the number of rows."""
-    groups = 1.0
-    for key in keys:
-        groups *= distinct(key, rows.statistics, max(1.0, rows.count * EQUAL))
-    return max(1.0, min(rows.count, groups))
+    """The number of groups: at most the combinations of the keys' values, NULL included, and at most the rows."""
+    return max(1.0, plain_sum(entry.keys for entry in _classes(rows, keys, max(1.0, rows.count * EQUAL))))
+
+
+def grouped_statistics(rows: Rows, keys: Sequence[Expr]) -> dict[Expr, ColumnStatistics]:
+    """The statistics of one row for each group: a NULL or a frequent value counts once for each of its groups."""
+    classes = aggregated(shuffle_skew(rows, keys), max(1.0, rows.count))
+    found = dict(rows.statistics)
+    for position, key in enumerate(keys):
+        known = statistics_of(key, rows.statistics)
+        null_ratio, *shares = (
+            plain_sum(entry.share for entry in classes if entry.origin[position] == index)
+            for index in (NULL, *range(len(known.groups)))
+        )
+        total = plain_sum(shares)
+        groups = tuple((share / total, count) for share, (_, count) in zip(shares, known.groups, strict=True) if total)
+        found[key] = replace(known, null_ratio=min(1.0, null_ratio), groups=groups)
+    return found
 
 
 def with_width(known: ColumnStatistics, width: float) -> ColumnStatistics:

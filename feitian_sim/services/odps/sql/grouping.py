@@ -10,7 +10,8 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
-from feitian_sim.services.odps.sql.estimates import group_count
+from feitian_sim.services.odps.sql.estimates import group_count, grouped_statistics
+from feitian_sim.services.odps.sql.skew import aggregated
 from feitian_sim.services.odps.sql.stage_writer import Form
 
 if TYPE_CHECKING:
@@ -36,7 +37,7 @@ def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: l
     count = group_count(rows, keys) * (len(sets.expressions) if sets else 1)
     columns = [*keys, *aggregates]
     if rows.spread.single or (keys and not sets and rows.spread.keeps_together(rows.place(k) for k in keys)):
-        return replace(writer.nested(rows, columns, form), count=count)
+        return _aggregated(writer.nested(rows, columns, form), keys, count)
     if value := _only_distinct(aggregates, sets):
         rows = distinct(writer, rows, [*keys, value])
         plain = {a: _undistinct(a) for a in aggregates}
@@ -46,7 +47,7 @@ def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: l
     halves = {aggregate: partials(aggregate) for aggregate in aggregates}
     if any(parts is None for parts in halves.values()):
         rows = writer.cut(rows, columns, by=[] if sets else keys, single=bool(sets) or not keys)
-        return replace(writer.nested(rows, columns, form), count=count)
+        return _aggregated(writer.nested(rows, columns, form), keys, count)
     # Rows of different sets can have equal keys: the number of the set, which GROUPING gives, is a key too.
     number = [exp.Grouping(expressions=[k.copy() for k in keys])] if sets else []
     parts = [part for half in halves.values() for part in half or [] if part not in number]
@@ -55,6 +56,13 @@ def grouped(writer: StageWriter, rows: Rows, keys: Sequence[Expr], aggregates: l
     rows = replace(rows, places={**rows.places, **values})
     made = writer.nested(rows, [*keys, *number, *aggregates], Form(group=(*keys, *number)))
     return replace(made, count=count)
+
+
+def _aggregated(rows: Rows, keys: Sequence[Expr], count: float) -> Rows:
+    """The estimates after rows that are already on the right instances have been aggregated into `count` groups."""
+    is_shuffle_key = all(len(entry.origin) == len(keys) for entry in rows.skew)
+    skew = aggregated(rows.skew, rows.count, 1.0 if is_shuffle_key else count)
+    return replace(rows, count=count, statistics=grouped_statistics(rows, keys), skew=skew)
 
 
 def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
@@ -79,8 +87,11 @@ def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
 
 def distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
     """Each row once."""
-    if not rows.spread.keeps_together(rows.place(o) for o in outputs):
-        rows = writer.cut(rows, [], by=outputs, form=Form(distinct=True), count=group_count(rows, outputs))
+    count = group_count(rows, outputs)
+    if rows.spread.keeps_together(rows.place(o) for o in outputs):
+        rows = _aggregated(rows, outputs, count)
+    else:
+        rows = writer.cut(rows, [], by=outputs, form=Form(distinct=True), count=count)
     return writer.nested(rows, outputs, Form(distinct=True))
 
 

@@ -7,9 +7,11 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.conditions import equal_pairs, tables_of, within
-from feitian_sim.services.odps.sql.estimates import join_count, row_bytes
+from feitian_sim.services.odps.sql.estimates import join_count, joined_statistics, null_rejecting, row_bytes
 from feitian_sim.services.odps.sql.rows import UNKNOWN, Rows, Spread, replaced
+from feitian_sim.services.odps.sql.skew import NULL, normalised
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -89,11 +91,18 @@ class Joiner:
         condition = exp.and_(*(replaced(c, places) for c in on)) if on else exp.true()
         join = exp.Join(this=right.relation.copy(), on=condition)
         join.set("kind" if kind == "INNER" else "side", kind)
-        spread = left.spread
+        spread, skew = left.spread, left.skew
+        pairs = equal_pairs(on, left.tables, right.tables)
         if kind == "FULL" and not spread.single:
             spread = UNKNOWN
         elif kind == "INNER" and spread.keys:
-            equal = [(left.place(one), right.place(two)) for one, two in equal_pairs(on, left.tables, right.tables)]
+            equal = [(left.place(one), right.place(two)) for one, two in pairs]
+            # The instance that received the NULL keys finds no match for them, and only keys that both sides have remain.
+            strict = [left.place(one) for one, _ in null_rejecting(pairs, on)]
+            matched = [index for index, key in enumerate(spread.keys) if any(place in key for place in strict)]
+            sides = [skew] if not right.skew or len(right.spread.keys) != len(spread.keys) else [skew, right.skew]
+            kept = [[entry for entry in side if all(entry.origin[index] != NULL for index in matched)] for side in sides]
+            skew = normalised(min(kept, key=lambda side: plain_sum(entry.keys for entry in side)))
             spread = Spread(keys=tuple(key | {two for one, two in equal if one in key} for key in spread.keys))
         return replace(
             left,
@@ -101,7 +110,8 @@ class Joiner:
             places=places,
             spread=spread,
             count=count,
-            statistics={**left.statistics, **right.statistics},
+            statistics=joined_statistics(left, right, kind, pairs, on),
+            skew=skew,
             joins=(*left.joins, join),
         )
 

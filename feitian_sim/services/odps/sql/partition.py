@@ -36,11 +36,23 @@ def split(table: pa.Table, keys: Sequence[str], parts: int) -> list[pa.Table]:
     hashes = np.zeros(table.num_rows, np.uint64)
     for key in keys:
         hashes = _mixed(hashes + _GOLDEN + _hashes(table.column(key)))
-    numbers = (hashes >> np.uint64(32)) % np.uint64(parts)
+    numbers = _parts(hashes, parts)
     order = np.argsort(numbers, kind="stable")
     ends = np.searchsorted(numbers[order], np.arange(parts + 1, dtype=np.uint64))
     rows = table.take(pa.array(order))
     return [rows.slice(ends[n], ends[n + 1] - ends[n]) for n in range(parts)]
+
+
+def parts_of_numbers(count: int, salt: Sequence[int], parts: int) -> NDArray[np.int64]:
+    """The part of each of `count` keys known only by number. Another `salt` (each at least -1) gives other keys."""
+    hashes = np.arange(count, dtype=np.uint64)
+    for value in salt:
+        hashes = _mixed(_mixed(hashes + _GOLDEN) + np.uint64(value + 1))
+    return _parts(hashes, parts).astype(np.int64)
+
+
+def _parts(hashes: Hashes, parts: int) -> Hashes:
+    return (hashes >> np.uint64(32)) % np.uint64(parts)
 
 
 def _mixed(values: Hashes) -> Hashes:

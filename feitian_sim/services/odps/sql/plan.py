@@ -10,7 +10,7 @@ from sqlglot import exp
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.cut import drafts_of
 from feitian_sim.services.odps.sql.engine import output_columns, run_stage, tables_as_catalogue
-from feitian_sim.services.odps.sql.estimates import width_bytes
+from feitian_sim.services.odps.sql.estimates import NOTHING, width_bytes, with_width
 from feitian_sim.services.odps.sql.functions import INSTANT, call
 from feitian_sim.services.odps.sql.rows import replaced
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
@@ -86,9 +86,20 @@ def _typed(draft: Draft, catalogue: Catalogue, columns: Mapping[str, tuple[Colum
             given[item.name] = read
     sql = draft.query.sql(dialect="duckdb")
     outputs = output_columns(sql, given)
-    row_bytes = plain_sum(draft.widths_bytes.get(c.name, width_bytes(c.type)) for c in outputs)
+    statistics = tuple(with_width(draft.statistics.get(c.name, NOTHING), width_bytes(c.type)) for c in outputs)
+    row_bytes = plain_sum(known.width_bytes or 0.0 for known in statistics)
     return Stage(
-        draft.name, tuple(inputs), sql, outputs, draft.shuffle_by, draft.single, draft.count, draft.count * row_bytes
+        draft.name,
+        tuple(inputs),
+        sql,
+        outputs,
+        draft.shuffle_by,
+        draft.single,
+        draft.count,
+        draft.count * row_bytes,
+        draft.shuffle_skew,
+        draft.output_skew,
+        statistics,
     )
 
 

@@ -21,6 +21,8 @@ if TYPE_CHECKING:
 
     from sqlglot.expressions import Expr
 
+    from feitian_sim.services.odps.sql.skew import KeyClasses
+
 
 @dataclass(frozen=True, slots=True)
 class Spread:
@@ -52,7 +54,8 @@ UNKNOWN = Spread()
 class Rows:
     """Rows of a relation, its joins and its conditions.
 
-    `places` are by name. `count` is the estimate of the number of rows; `statistics` are by name.
+    `places` are by name. `count` is the estimate of the number of rows; `statistics` are by name. `skew` is the
+    distribution of the rows over the keys by which they were shuffled to this stage.
     """
 
     relation: Expr | None
@@ -63,6 +66,7 @@ class Rows:
     statistics: dict[Expr, ColumnStatistics] = field(default_factory=dict)
     joins: tuple[exp.Join, ...] = ()
     conditions: tuple[Expr, ...] = ()
+    skew: KeyClasses = ()
 
     def place(self, expression: Expr) -> Expr:
         """The expression as the stage under construction must write it."""

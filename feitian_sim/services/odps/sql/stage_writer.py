@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING
 
 from sqlglot import exp
 
+from feitian_sim.services.odps.sql.estimates import grouped_statistics, known_statistics, shuffle_skew
 from feitian_sim.services.odps.sql.rows import SINGLE, Rows, Spread, column, identifier, named
+from feitian_sim.services.odps.sql.skew import KeyClasses, aggregated
 from feitian_sim.services.odps.sql.stages import Exchange, StageInput, TableInput
 
 if TYPE_CHECKING:
@@ -15,12 +17,14 @@ if TYPE_CHECKING:
 
     from sqlglot.expressions import Expr
 
+    from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
+
 
 @dataclass(slots=True)
 class Draft:
     """A stage whose text is written, but whose types are not known yet.
 
-    `widths_bytes` are mean lengths of columns where statistics tell them.
+    `statistics` are by output column, where they are known. For the skews see :class:`~.stages.Stage`.
     """
 
     name: str
@@ -28,8 +32,10 @@ class Draft:
     inputs: tuple[TableInput | StageInput, ...]
     single: bool
     count: float
-    widths_bytes: dict[str, float]
+    statistics: dict[str, ColumnStatistics]
+    output_skew: KeyClasses
     shuffle_by: tuple[str, ...] = ()
+    shuffle_skew: KeyClasses = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +86,7 @@ class StageWriter:
         outputs = _columns(names)
         made = self.relation(self.written(rows, outputs, form), outputs, rows.inputs, SINGLE, rows.count)
         spread = rows.spread.moved({rows.place(name): made.places[name] for name in outputs})
-        return replace(made, spread=spread, statistics=rows.statistics)
+        return replace(made, spread=spread, statistics=rows.statistics, skew=rows.skew)
 
     def relation(
         self,
@@ -121,7 +127,14 @@ class StageWriter:
         if not form and (passed := self._passed_on(rows, by, exchange, single=single)):
             return passed
         outputs = _columns([*by, *(rows.needed(later) if form.group is None else later)])
-        draft = self.end(self.written(rows, outputs, form), rows, outputs, rows.count if count is None else count)
+        count = rows.count if count is None else count
+        skew = shuffle_skew(rows, by)
+        if form:
+            # Each instance aggregates or limits its own rows first, so that a frequent key is sent like any other.
+            skew = aggregated(skew, rows.count)
+            rows = replace(rows, statistics=grouped_statistics(rows, by), skew=aggregated(rows.skew, rows.count, count))
+        draft = self.end(self.written(rows, outputs, form), rows, outputs, count)
+        draft.shuffle_skew = skew
         draft.shuffle_by = tuple(outputs[key] for key in by)
         places: dict[Expr, Expr] = {name: column(new, draft.name) for name, new in outputs.items()}
         if exchange == "one-to-one":
@@ -134,15 +147,17 @@ class StageWriter:
             places,
             spread,
             draft.count,
-            {name: rows.statistics[name] for name in outputs if name in rows.statistics},
+            known_statistics(outputs, rows.statistics),
+            skew=rows.skew if exchange == "one-to-one" else skew,
         )
 
     def end(self, query: exp.Query, rows: Rows, outputs: dict[Expr, str], count: float) -> Draft:
         """End the stage with this text."""
-        known = ((new, rows.statistics[name].width_bytes) for name, new in outputs.items() if name in rows.statistics)
-        widths = {new: width for new, width in known if width is not None}
+        statistics = {outputs[name]: known for name, known in known_statistics(outputs, rows.statistics).items()}
         name = f"s{len(self.drafts) + 1}"
-        self.drafts.append(Draft(name, query, rows.inputs, rows.source == "single", max(count, 1.0), widths))
+        self.drafts.append(
+            Draft(name, query, rows.inputs, rows.source == "single", max(count, 1.0), statistics, rows.skew)
+        )
         return self.drafts[-1]
 
     def _passed_on(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
@@ -157,9 +172,12 @@ class StageWriter:
         columns = tuple(place.name for place in places)
         if len(places) < len(by) or (by and draft.shuffle_by not in ((), columns)):
             return None
-        draft.shuffle_by = columns or draft.shuffle_by
+        if columns and not draft.shuffle_by:
+            draft.shuffle_by, draft.shuffle_skew = columns, shuffle_skew(rows, by)
         spread = SINGLE if single else Spread(keys=tuple(frozenset([place]) for place in places))
-        return replace(rows, inputs=(replace(item, exchange=exchange),), spread=spread)
+        return replace(
+            rows, inputs=(replace(item, exchange=exchange),), spread=spread, skew=draft.shuffle_skew if by else ()
+        )
 
 
 def _columns(names: Iterable[Expr]) -> dict[Expr, str]:

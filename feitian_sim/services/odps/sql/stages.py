@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-from feitian_sim.services.odps.sql.catalogue import Column, PartitionSpec
+from feitian_sim.services.odps.sql.catalogue import Column, ColumnStatistics, PartitionSpec
+from feitian_sim.services.odps.sql.skew import KeyClasses
 
 #: How the rows of a stage reach the instances of its consumer. "shuffle": instance i gets part i of every producer's
 #: output, cut by `Stage.shuffle_by`. "broadcast": every instance gets all rows. "one-to-one": instance i gets what
@@ -43,7 +44,9 @@ class Stage:
 
     `shuffle_by` are the output columns by whose values rows go to the consumers' instances. A `single` stage must
     have one instance. Without a partitioning input (only broadcasts, or no input) a stage is single too.
-    `rows_estimate` and `bytes_estimate` are of the output of all instances together.
+    `rows_estimate` and `bytes_estimate` are of the output of all instances together. `shuffle_skew` is the
+    estimated distribution of the output over the keys in `shuffle_by`, and `output_skew` over the keys by which the
+    stage's own input was shuffled. `statistics` are estimates for the output columns, in their order.
     """
 
     name: str
@@ -54,6 +57,9 @@ class Stage:
     single: bool = False
     rows_estimate: float = 0.0
     bytes_estimate: float = 0.0
+    shuffle_skew: KeyClasses = ()
+    output_skew: KeyClasses = ()
+    statistics: tuple[ColumnStatistics, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,0 +1,86 @@
+"""Skew: how the rows of a shuffle are distributed over its keys, and over the instances that receive them.
+
+The model follows from column statistics. All NULLs are one key, the other values of a column are equally frequent, and
+columns are independent (Selinger et al., SIGMOD 1979). Keys are numbered and hashed like real ones (:mod:`.partition`),
+so few keys collide on some instances and leave others idle, and both sides of a join put key ``n`` on the same instance.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+from functools import lru_cache
+from itertools import product
+from math import ceil, inf, prod
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.services.odps.sql.partition import parts_of_numbers
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from feitian_sim.services.odps.sql.catalogue import ColumnStatistics
+
+#: With more keys per instance than this, the standard deviation of an instance's share is about 3 %, and is ignored.
+_EVEN_KEYS_PER_INSTANCE = 1000
+#: Combinations of column values are enumerated up to this number; further columns count as uniform.
+_MAX_CLASSES = 256
+#: The index of NULL in :attr:`KeyClass.origin`.
+NULL = -1
+
+
+@dataclass(frozen=True, slots=True)
+class KeyClass:
+    """Equally frequent keys: their number, and the share of all rows that they have together.
+
+    ``origin``: for each key column, the index of its group of values (``ColumnStatistics.groups``), or ``NULL``.
+    """
+
+    share: float
+    keys: float
+    origin: tuple[int, ...]
+
+
+#: The distribution of rows over keys. Empty: there is no skew.
+KeyClasses = tuple[KeyClass, ...]
+
+
+def key_classes(columns: Sequence[ColumnStatistics], default_distinct: float = inf) -> KeyClasses:
+    """The distribution of rows over the combinations of these columns. ``default_distinct``: where it is unknown."""
+    choices: list[list[tuple[float, float, int]]] = []
+    for column in columns:
+        distinct = default_distinct if column.distinct is None else max(1.0, column.distinct)
+        groups = column.groups or ((1.0, distinct),)
+        own = [(share * (1 - column.null_ratio), keys, index) for index, (share, keys) in enumerate(groups)]
+        own = [choice for choice in (*own, (column.null_ratio, 1.0, NULL)) if choice[0] > 0]
+        choices.append(own if prod(map(len, choices)) * len(own) <= _MAX_CLASSES else [(1.0, distinct, 0)])
+    return tuple(
+        KeyClass(prod(c[0] for c in chosen), prod(c[1] for c in chosen), tuple(c[2] for c in chosen))
+        for chosen in product(*choices)
+    )
+
+
+def normalised(classes: Sequence[KeyClass]) -> KeyClasses:
+    """The classes with shares that add up to 1; empty if they have no rows."""
+    total = plain_sum(entry.share for entry in classes)
+    return tuple(replace(entry, share=entry.share / total) for entry in classes if entry.share > 0)
+
+
+def aggregated(classes: KeyClasses, rows: float, max_rows_per_key: float = 1.0) -> KeyClasses:
+    """The distribution after an aggregation of ``rows`` rows that leaves at most ``max_rows_per_key`` of each key."""
+    return normalised([replace(entry, share=min(entry.share * rows, entry.keys * max_rows_per_key)) for entry in classes])
+
+
+@lru_cache(maxsize=256)
+def instance_shares(classes: KeyClasses, instances: int) -> tuple[float, ...]:
+    """The share of the rows that each instance receives; empty if all receive the same."""
+    few = [entry for entry in classes if entry.keys <= _EVEN_KEYS_PER_INSTANCE * instances]
+    if not few or instances == 1:
+        return ()
+    shares = np.full(instances, plain_sum(entry.share for entry in classes if entry not in few) / instances)
+    for entry in few:
+        keys = ceil(entry.keys)
+        shares += np.bincount(parts_of_numbers(keys, entry.origin, instances), minlength=instances) * (entry.share / keys)
+    return tuple(shares.tolist())
