@@ -64,3 +64,43 @@ def test_a_server_that_hangs_holds_up_no_reader_that_hedges(hedge):
     began_ns = bench.sim.now
     bench.do(reads(3))
     assert (bench.sim.now - began_ns > 50 * SECOND) == (hedge is None)
+
+
+def _pause_server(bench: CellBench, server: int) -> None:
+    name = f"pangu.chunkserver@{bench.machine(server).name}"
+    next(daemon for daemon in bench.cell.daemons if daemon.name == name).pause()
+
+
+@pytest.mark.parametrize("hedge", [None, 0.9])
+def test_reads_of_random_access_files_are_hedged(hedge):
+    """Without a hedge the read waits block_file.slow_after, 1 s. With one it takes two reads: well under 0.1 s."""
+    bench = CellBench(client={"hedge": hedge})
+    client = bench.client("r4/m1")
+    (file,) = bench.do(client.create_blocks("/v", MIB))
+    bench.do(file.write(0, 4096, [b"value"]))
+    for _ in range(20):
+        bench.do(file.read(0, 4096))
+    _pause_server(bench, client._reading._path.nearest_first(bench.holders(bench.chunks("/v")[0]))[0])
+
+    def timed_read():
+        start_ns = bench.sim.now
+        assert (yield from file.read(0, 4096)) == (b"value",)
+        return (bench.sim.now - start_ns) / SECOND
+
+    (latency_s,) = bench.do(timed_read())
+    assert latency_s >= 1 if hedge is None else latency_s < 0.1
+
+
+def test_a_read_from_two_replicas_does_not_count_the_winner_of_a_hedge_twice():
+    """An open log with majority acknowledgement is read from two replicas, of which one has every acknowledged record."""
+    bench = CellBench(client={"hedge": 0.9})
+    client = bench.client("r4/m1")
+    bench.do(client.write_file("/f", MIB))
+    for _ in range(20):
+        bench.do(client.read_file("/f"))
+    path, (place,) = client._reading._path, client._reading._located["/f"][0].places
+    _pause_server(bench, path.nearest_first(place.servers)[0])
+    answered: list[int] = []
+    path._suspects = SimpleNamespace(avoided=lambda _: (), answered=answered.append)
+    bench.do(path.pull(place, 0, MIB, replicas=2))
+    assert len(set(answered)) == 2

@@ -248,12 +248,13 @@ class BlockChunk:
         """Read from the first replica that has the blocks; also whether the chunk must go on in a new version."""
         calls, reason, failed = self._calls, "no replica is known", None
         request = ReadBlocks(opened.chunk, opened.version, first, count, count * self._block_bytes)
-        for server in calls.reader.nearest_first(opened.servers):
+        servers = calls.reader.nearest_first(opened.servers)
+        for position in range(len(servers)):
             try:
-                reply = yield calls.endpoint.ask(calls.address_of(server), request, calls.slow_after_ns)
+                server, reply = yield from calls.reader.request_read(servers, position, request, calls.slow_after_ns)
             except CallFailed as error:
                 reason = str(error)
-                calls.suspects.failed((server,), calls.sim.now)
+                calls.suspects.failed((servers[position],), calls.sim.now)
                 continue
             calls.suspects.answered(server)
             if isinstance(reply, BlocksRead):

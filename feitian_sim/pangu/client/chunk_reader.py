@@ -15,6 +15,7 @@ from typing import Any
 from feitian_sim.hardware import DataCenter, TrafficClass
 from feitian_sim.kernel import Simulation, Stream, record
 from feitian_sim.kuafu import CallFailed, Endpoint
+from feitian_sim.pangu.block_messages import ReadBlocks
 from feitian_sim.pangu.chunk_messages import ChunkPulled, PullChunk, PullRefused
 from feitian_sim.pangu.client.hedged_calls import HedgedCalls
 from feitian_sim.pangu.content import checksum
@@ -66,6 +67,22 @@ class ReadPath:
         keyed = [(server in avoided, distance(here, machines[server]), draw(), server) for server in servers]
         return [key[-1] for key in sorted(keyed)]
 
+    def request_read(
+        self, servers: list[int], position: int, request: PullChunk | ReadBlocks, deadline_ns: int
+    ) -> Generator[Any, Any, tuple[int, Any]]:
+        """Send a read to ``servers[position]``, and with hedging to the next server too if the first is slow.
+
+        Returns the server that replied first, and its reply. Raises CallFailed if none replied. If the second
+        server wins, the two swap places in ``servers``, so that a caller that goes on does not read from it twice.
+        """
+        first = self._address_of(servers[position])
+        if self._hedged is None or position + 1 == len(servers):
+            return servers[position], (yield self._endpoint.ask(first, request, deadline_ns))
+        address, reply = yield self._hedged.ask(first, self._address_of(servers[position + 1]), request, deadline_ns)
+        if address != first:
+            servers[position], servers[position + 1] = servers[position + 1], servers[position]
+        return servers[position], reply
+
     def pull(
         self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
     ) -> Generator[Any, Any, Pull]:
@@ -76,8 +93,7 @@ class ReadPath:
         reason = "no replica is known"
         longest: ChunkPulled | None = None
         servers = self.nearest_first(source.servers)
-        for failed, server in enumerate(servers):
-            address = self._address_of(server)
+        for failed, first in enumerate(servers):
             request = PullChunk(
                 source.chunk,
                 source.version,
@@ -87,17 +103,13 @@ class ReadPath:
                 records=records,
             )
             try:
-                if self._hedged is None or failed + 1 == len(servers):
-                    reply = yield self._endpoint.ask(address, request, self._deadline_ns)
-                else:
-                    second = self._address_of(servers[failed + 1])
-                    address, reply = yield self._hedged.ask(address, second, request, self._deadline_ns)
-                    server = server if address != second else servers[failed + 1]
+                server, reply = yield from self.request_read(servers, failed, request, self._deadline_ns)
             except CallFailed as error:
                 reason = str(error)
-                self._suspects.failed((server,), self._sim.now)
+                self._suspects.failed((first,), self._sim.now)
                 continue
             self._suspects.answered(server)
+            address = self._address_of(server)
             if isinstance(reply, ChunkPulled):
                 if checksum(reply.extents) == reply.crc:
                     replicas -= 1

@@ -13,6 +13,7 @@ from functools import partial
 
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.pangu.block_messages import ReadBlocks
 from feitian_sim.pangu.chunk_messages import PullChunk
 
 #: Reads of a size that are remembered.
@@ -50,7 +51,7 @@ class HedgedCalls:
         #: Reads for which a second replica was asked.
         self.hedged = 0
 
-    def ask(self, first: str, second: str, request: PullChunk, deadline_ns: int) -> CallEvent:
+    def ask(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:
         """Read from the first address, later perhaps also from the second: an event with (address, reply)."""
         sim, began_ns = self._endpoint.sim, self._endpoint.sim.now
         usual = self._usual.setdefault(request.length_bytes.bit_length(), UsualTimes())
