@@ -495,6 +495,14 @@ class PanguConfig(StrictModel):
         description="What a chunk takes in the master's snapshot, in size units; default 64B. Source: GFS, sec. 2.6.1.",
     )
 
+    @field_validator("log", mode="before")
+    @classmethod
+    def _keeps_log_defaults(cls, given: Any) -> Any:
+        """Setting one key of the log must not reset the others to those of a log that elects its own leader."""
+        if not isinstance(given, dict):
+            return given
+        return {**_master_log().model_dump(mode="json", exclude_unset=True), **given}
+
     @field_validator("redundancy")
     @classmethod
     def _names_a_scheme(cls, name: str | None) -> str | None:
