@@ -93,6 +93,9 @@ def check_command(
 
     # All is checked now, and not when a search of hours has come to a wrong file, or has found a failure to write.
     arenas = [Arena(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
+    for arena in arenas:
+        for warning in arena.loaded.warnings:
+            click.echo(f"warning: {warning}", err=True)
     if not no_shrink:
         with refusing(output):
             probe(output)

@@ -49,6 +49,7 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
     best; a difference in brackets is not certain. `feitian explain METRIC` explains a number.
     """
     from feitian_sim.experiments.compare import compare_results
+    from feitian_sim.experiments.results import Results
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario.metrics import library
 
@@ -59,6 +60,9 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
             raise ScenarioError(str(error)) from None
     if len(paths) > 1 or paths[0].is_dir():
         comparison = compare_results(paths)
+        for label, path in zip(comparison.labels, paths, strict=True):
+            for warning in Results(path).manifest.get("warnings", ()):
+                click.echo(f"warning: {label}: {warning}", err=True)
         _say(comparison, None, metrics, as_json)
         return ExitCode.DONE
     return _compare_file(paths[0], metrics, as_json, **given)
@@ -93,8 +97,9 @@ def _compare_file(
 
 def answer_compared(done: Compared, metrics: tuple[str, ...], as_json: bool) -> ExitCode:
     """Print the results of a comparison."""
-    from feitian_sim.cli.sweep import print_broken
+    from feitian_sim.cli.sweep import print_broken, print_run_warnings
 
+    print_run_warnings(done.swept)
     print_broken(done.swept)
     for failed in done.swept.failed:
         click.echo(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}", err=True)

@@ -33,7 +33,7 @@ def place_command(
     moved when the cluster grows, and cost. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a
     number. The exit code is 4 when some policies could not place the dataset.
     """
-    from feitian_sim.experiments.place import placed
+    from feitian_sim.experiments.place import ineffective_axes, placed
     from feitian_sim.experiments.study import axes_of
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario import load
@@ -48,6 +48,8 @@ def place_command(
             if "nothing to vary" not in str(error):
                 raise
     found, failed = placed(file, overrides, axes, seed, folders)
+    for warning in ineffective_axes(axes):
+        click.echo(f"warning: {warning}", err=True)
     for one in failed:
         click.echo(f"failed: {one.label}: {one.reason}", err=True)
     if as_json:

@@ -58,6 +58,9 @@ def run_command(
         done = run(file, options, listener)
     for warning in done.warnings:
         click.echo(f"warning: {warning}", err=True)
+    if done.ignored_axes:
+        axes = ", ".join(done.ignored_axes)
+        click.echo(f"warning: sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}", err=True)
     if as_json:
         print_json(run_document(done))
     else:

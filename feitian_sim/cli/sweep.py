@@ -80,9 +80,7 @@ def answer(done: Swept, as_json: bool) -> ExitCode:
     """Print the results of a sweep."""
     for failed in done.failed:
         click.echo(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}", err=True)
-    for point, record in done.records:
-        for words in record.warnings:
-            click.echo(f"warning: {' '.join(point.overrides)} run {record.run}: {words}", err=True)
+    print_run_warnings(done)
     print_broken(done)
     if as_json:
         print_json(_document(done))
@@ -100,6 +98,17 @@ def print_broken(done: Swept) -> None:
         click.echo(f"{status}: {' '.join(broken.point.overrides)} run {broken.run}: {broken.expectation}", err=True)
 
 
+def print_run_warnings(done: Swept) -> None:
+    """Print the warnings of the runs of a study; one that several runs of a point share is printed once."""
+    runs: dict[tuple[str, str], list[int]] = {}
+    for point, record in done.records:
+        for warning in record.warnings:
+            runs.setdefault((" ".join(point.overrides), warning), []).append(record.run)
+    for (label, warning), numbers in runs.items():
+        which = f"run {numbers[0]}" if len(numbers) == 1 else f"{len(numbers)} runs"
+        click.echo(f"warning: {label} {which}: {warning}", err=True)
+
+
 def warn_of(file: Path, options: SweepOptions) -> None:
     """Print the warnings for all points of a study before anything is run."""
     from feitian_sim.experiments.study import axes_of, points_of
@@ -108,6 +117,8 @@ def warn_of(file: Path, options: SweepOptions) -> None:
     data = (options.data,) if options.data else ()
     base = load(file, options.overrides, options.seed, options.runs, data)
     said: dict[str, None] = {}
+    if base.scenario.twin:
+        said["twin has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"] = None
     for point in points_of(axes_of(base, options.axes)):
         loaded = load(file, (*options.overrides, *point.overrides), options.seed, options.runs, data)
         said.update(dict.fromkeys(str(warning) for warning in loaded.warnings))

@@ -37,8 +37,11 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
         for path in validations(names):
             if not quiet:
                 click.echo(f"{path.stem} ...", err=True)
+            warnings: list[str] = []
             with shown_progress(quiet) as listener:
-                rows += validate(path, quick=quick, data=(data,) if data else (), listener=listener)
+                rows += validate(path, quick=quick, data=(data,) if data else (), listener=listener, warn=warnings.append)
+            for warning in dict.fromkeys(warnings):
+                click.echo(f"warning: {path.stem}: {warning}", err=True)
     if as_json:
         print_json([row.document() for row in rows])
     else:

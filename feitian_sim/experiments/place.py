@@ -23,6 +23,12 @@ from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.roles import roles
 
 PLACEMENT = "pangu.placement"
+#: The keys on which a survey depends, with everything below them.
+_LAYOUT_KEYS = (
+    PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
+    "seed", "cluster.racks", "cluster.machines_per_rack", "cluster.machine", "cluster.machines", "cluster.machine_list",
+    "cluster.power", "cluster.costs",
+)  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,6 +72,16 @@ def placed(
     if not done:
         raise ScenarioError("\n".join(f"{one.label}: {one.reason}" for one in failed))
     return done, failed
+
+
+def ineffective_axes(axes: Axes) -> list[str]:
+    """A warning for each axis that cannot change a layout or its survey."""
+    paths = {key: key.replace("[", ".") + "." for key in axes}
+    return [
+        f"{key} has no effect in `feitian place`, which simulates nothing: use `feitian compare` or `feitian durability`"
+        for key, path in paths.items()
+        if not any(path.startswith(f"{known}.") or known.startswith(path) for known in _LAYOUT_KEYS)
+    ]
 
 
 def _config_of(loaded: Loaded) -> PanguConfig:

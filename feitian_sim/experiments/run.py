@@ -64,6 +64,8 @@ class Experiment:
     warnings: tuple[str, ...]
     duration_s: float
     wall_seconds: float
+    #: The axes under ``sweep``, which a single experiment does not vary.
+    ignored_axes: tuple[str, ...] = ()
 
     @property
     def events(self) -> int:
@@ -106,6 +108,7 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
         _warnings(loaded, records),
         loaded.scenario.duration / SECOND,
         monotonic() - wall_s,
+        tuple(loaded.scenario.sweep),
     )
 
 

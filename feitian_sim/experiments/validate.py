@@ -9,6 +9,7 @@ from __future__ import annotations
 import csv
 import math
 import re
+from collections.abc import Callable
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
@@ -28,6 +29,7 @@ from feitian_sim.scenario.validation_config import DurabilityEstimate, Published
 
 #: Changes to the scenario file, in the form of ``--set``.
 Variant = tuple[str, ...]
+Warn = Callable[[str], object]
 FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
 _NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
 
@@ -104,10 +106,13 @@ class Validated:
         }
 
 
-def validate(path: Path, *, quick: bool, data: tuple[Path, ...], listener: Listener | None) -> list[Validated]:
+def validate(
+    path: Path, *, quick: bool, data: tuple[Path, ...], listener: Listener | None, warn: Warn = lambda _: None
+) -> list[Validated]:
     """Run one validation scenario; empty when it is left out because it is not quick.
 
-    If a published file that it needs is missing, every quantity is left out, with the reason.
+    If a published file that it needs is missing, every quantity is left out, with the reason. ``warn`` is called with
+    each warning of the scenario's variants and of their runs.
     """
     loaded = load(path, data=data)
     validation = loaded.scenario.validation
@@ -120,7 +125,7 @@ def validate(path: Path, *, quick: bool, data: tuple[Path, ...], listener: Liste
         reference_of(path, published)
         _accepted(path, published)
     try:
-        rows = _compared_with_published(loaded, validation, data, listener)
+        rows = _compared_with_published(loaded, validation, data, listener, warn)
     except MissingDataError as error:
         return left_out_rows(loaded, str(error))
     return rows + _not_expressed(loaded, validation)
@@ -145,7 +150,7 @@ def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validat
 
 
 def _compared_with_published(
-    loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...], listener: Listener | None
+    loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...], listener: Listener | None, warn: Warn
 ) -> list[Validated]:
     # A missing solution is reported before the simulation, too.
     oracles = {
@@ -165,6 +170,8 @@ def _compared_with_published(
         )
         first = number * variant.scenario.runs
         runs = [run_once(variant, run, reporter, first + run) for run in range(variant.scenario.runs)]
+        for warning in (*map(str, variant.warnings), *(warning for run in runs for warning in run.record.warnings)):
+            warn(warning)
         values[given] = {
             place: _simulated(variant, published, runs, oracles.get(place, {}))
             for place, published in enumerate(validation.quantities)
