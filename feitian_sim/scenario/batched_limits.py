@@ -12,7 +12,10 @@ import numpy as np
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.scenario.changed_keys import changed_keys
+from feitian_sim.scenario.ineffective_options import builtin_rebalancer
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.problems import dotted
 
 # Bytes at the peak of a run, measured: of a process with its libraries, of a disk, and of a piece in the explicit model.
 _PROCESS_BYTES = 500 << 20
@@ -26,6 +29,14 @@ _SIMULATED = (
     "rack-pdu", "cluster-brownout", "operator-rolling-restart", "switch-loss", "link-loss", "network-bandwidth",
     "network-partition", "network-flap", "disk-fail", "disk-slow", "disk-hang", "disk-sector-error", "disk-bitrot",
     "disk-lost-write", "disk-misdirect", "disk-wiped",
+)  # fmt: skip
+#: The keys that the batched model does not read: it has no clients, messages, master processes or foreground traffic.
+IGNORED_KEYS = (
+    "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
+    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.repair.bundle", "pangu.hot",
+    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.survey", "pangu.client",
+    "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
+    "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
 )  # fmt: skip
 
 
@@ -94,11 +105,23 @@ def left_out(scenario: Scenario) -> tuple[str, ...]:
         "the servers of these roles, so that a fault stops nothing but their machines": [
             role for role in named if role not in (None, "pangu.chunkserver")
         ],
-        "these keys": ["pangu.survey"] * (scenario.pangu.survey is not None)
-        + ["pangu.hot"] * (scenario.pangu.hot is not None),
+        "these keys": _ignored_keys(scenario, scenario.pangu),
     }
     return tuple(
         f"the batched model leaves out {what}: {', '.join(dict.fromkeys(map(str, found)))}"
         for what, found in parts.items()
         if found
     )
+
+
+def _ignored_keys(scenario: Scenario, pangu: PanguConfig) -> list[str]:
+    """The keys that differ from their defaults although the batched model does not read them."""
+    keys = list(IGNORED_KEYS)
+    if pangu.code is not None:
+        # The dataset is coded from the start, and nothing is written later.
+        keys.append("pangu.replicas")
+    if scenario.nuwa is not None:
+        keys += [f"nuwa.{name}" for name in type(scenario.nuwa).model_fields]
+    found = [dotted(path) for key in keys for path in changed_keys(scenario, key)]
+    rebalancer = builtin_rebalancer(pangu)
+    return found + ["pangu.rebalance.disks"] * (rebalancer is not None and rebalancer.disks is not None)

@@ -29,6 +29,7 @@ from feitian_sim.scenario.database_checks import databases_are_possible, loads_h
 from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.fuxi_checks import fuxi_is_possible, jobs_fit_a_machine, packages_are_somewhere
+from feitian_sim.scenario.ineffective_options import options_have_an_effect, replicas_are_not_overridden
 from feitian_sim.scenario.instance_checks import hosts_are_machines, images_fit_on_disks, instances_are_possible
 from feitian_sim.scenario.member_checks import members_can_change
 from feitian_sim.scenario.metrics import library
@@ -521,6 +522,8 @@ WARNINGS: tuple[Check, ...] = (
     gates_can_see_defects,
     releases_begin_in_time,
     releases_get_requests,
+    options_have_an_effect,
+    replicas_are_not_overridden,
 )
 
 

@@ -13,8 +13,7 @@ cluster:
   machines_per_rack: 1
   machine: {disks: 1, disk: ssd-1tb, nic: 100Mbit/s}
 
-pangu:
-  log_file: {slow_after: 2s}
+pangu: {}
 
 load:
   - {kind: online, mix: {append: 1, append_size: 1MB}, appends_to: file, processes: 1, clients: 1, think: 1s}
@@ -29,7 +28,7 @@ validation:
       source: '"1 MB can ideally be distributed in about 80 ms"'
     - quantity: 1 MB to three replicas in a star
       metric: pangu.append_latency_s.mean
-      given: {"load[0].appends_to": log}
+      given: {"load[0].appends_to": log, pangu.log_file.slow_after: 2s}
       published: 240ms
       tolerance: 5%
       source: "R B/T: the client's card sends every byte three times"

@@ -65,4 +65,4 @@ faults:
   target: {leader: nuwa.server}
 - {kind: cluster-brownout, at: 152683us, duration: 167317us, factor: 5.6, dark: 0.6, dark_for: 134883us}
 - {kind: cluster-brownout, at: 70655us, duration: 249345us, factor: 3.7, dark: 0.6, dark_for: 177379us}
-- {kind: cluster-brownout, at: 199449us, duration: 120551us, factor: 7.5, dark: 0.0, dark_for: 233263us}
+- {kind: cluster-brownout, at: 199449us, duration: 120551us, factor: 7.5, dark: 0.0}

@@ -174,7 +174,7 @@ faults:
   at: 5217998us
   duration: 35591us
   target: {machine: r1/m0}
-- {kind: cluster-brownout, at: 1193240us, duration: 130139us, factor: 7.5, dark: 0.0, dark_for: 13150us}
+- {kind: cluster-brownout, at: 1193240us, duration: 130139us, factor: 7.5, dark: 0.0}
 - kind: disk-full
   at: 13989336us
   duration: 1415262us

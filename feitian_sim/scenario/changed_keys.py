@@ -1,0 +1,68 @@
+"""Finds the keys of a scenario whose values differ from their defaults.
+
+Values are compared, so a resolved scenario, which spells out every default, has the same changed keys as its source.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import cache
+from typing import Annotated, Any
+
+from pydantic import BaseModel, TypeAdapter
+
+from feitian_sim.kernel.distributions import Distribution
+from feitian_sim.scenario.problems import KeyPath
+
+
+def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
+    """The paths at or below the dotted ``key`` of ``model`` whose values are not the defaults.
+
+    Paths are relative to ``model`` and spelled as in YAML. ``*`` stands for every item of a list. An optional section
+    that is present counts as one changed key. Raises KeyError for a key that the model does not have.
+    """
+    name, _, rest = key.partition(".")
+    field, value = type(model).model_fields[name], getattr(model, name)
+    path = (field.alias or name,)
+    if rest.startswith("*."):
+        for index, item in enumerate(value):
+            yield from ((*path, index, *below) for below in changed_keys(item, rest.removeprefix("*.")))
+    elif rest:
+        if value is not None:
+            yield from ((*path, *below) for below in changed_keys(value, rest))
+    elif name in model.model_fields_set:  # Only a shortcut: an unset key has its default, which need not be parsed.
+        yield from _differences(path, value, _default(type(model), name))
+
+
+def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
+    """Every model in ``value``, itself included, with its key path."""
+    if isinstance(value, BaseModel):
+        yield path, value
+        for name, field in type(value).model_fields.items():
+            yield from models_in(getattr(value, name), (*path, field.alias or name))
+    elif isinstance(value, tuple):
+        for index, item in enumerate(value):
+            yield from models_in(item, (*path, index))
+    elif isinstance(value, Mapping):
+        for key, item in value.items():
+            yield from models_in(item, (*path, key))
+
+
+def _differences(path: KeyPath, value: object, default: object) -> Iterator[KeyPath]:
+    if isinstance(value, BaseModel) and type(value) is type(default) and not isinstance(value, Distribution):
+        for name, field in type(value).model_fields.items():
+            yield from _differences((*path, field.alias or name), getattr(value, name), getattr(default, name))
+    elif value != default:
+        yield path
+
+
+@cache
+def _default(model: type[BaseModel], name: str) -> object:
+    """The default of a field, parsed as if it were written in a scenario."""
+    field = model.model_fields[name]
+    default = field.get_default(call_default_factory=True)
+    if default is None or isinstance(default, BaseModel) or field.is_required():
+        return default
+    annotation: Any = Annotated[(field.annotation, *field.metadata)] if field.metadata else field.annotation
+    parsed: object = TypeAdapter(annotation).validate_python(default)
+    return parsed

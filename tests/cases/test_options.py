@@ -1,0 +1,337 @@
+"""The audit of options (DESIGN rule 8): an accepted option has an effect, or gets a warning that names its key."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any, get_args
+
+import pytest
+from pydantic import BaseModel
+
+import feitian_sim
+from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.main import invoke
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.scenario import Loaded, load, load_text
+from feitian_sim.scenario.batched_limits import IGNORED_KEYS, left_out
+from feitian_sim.scenario.ineffective_options import RULES
+from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.resolved import resolved_yaml
+from feitian_sim.scenario.wiring import build
+from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
+
+PACKAGE = Path(feitian_sim.__file__).parent
+BASE = """
+name: options
+duration: 1m
+cluster: {racks: 10, machines_per_rack: 2}
+pangu: {dataset: {bytes: 10GB}}
+"""
+READ = "load=[{kind: read, clients: 1}]"
+OPEN = "arrival: {kind: poisson, rate: 1/s}"
+MIX = "kind: mix, clients: 1"
+ONLINE = "kind: online, clients: 1"
+JOB = "{name: j, tasks: {t: {instances: 1}}}"
+SERVICE = "{name: s, roles: {r: {instances: 1}}, partitions: {}}"
+PROGRAM = """
+class Program:
+    def compute_ns(self, instance): return 1
+    def output_bytes(self, instance): return 0
+"""
+TABLE = "ots={tables: [{name: usertable}]}"
+
+
+def _task(keys: str) -> tuple[str, ...]:
+    job = f"{{name: j, tasks: {{t: {{instances: 1, {keys}}}}}}}"
+    return "fuxi={}", f"load=[{{kind: fuxi-jobs, clients: 1, jobs: [{job}]}}]"
+
+
+def _trace(duration_of: str, keys: str) -> tuple[str, ...]:
+    name = next(name for name, trace_format in FORMATS.items() if trace_format.duration_of == duration_of)
+    return "fuxi={}", f"load=[{{kind: fuxi-trace, format: {name}, file: trace.csv, {keys}}}]"
+
+
+def _database(keys: str) -> tuple[str, ...]:
+    return "fuxi={}", "ecs={}", f"rds={{databases: [{{name: db, dataset: {{kind: tpcc}}, {keys}}}]}}"
+
+
+#: One example for each rule: the key that gets the warning, and the settings that cause it.
+EXAMPLES: tuple[tuple[str, ...], ...] = (
+    ("cluster.sharing.background", "cluster.sharing={classes: false, background: 2}"),
+    ("cluster.network.oversubscription", "cluster.network={kind: tree, uplink: 1Gbit/s, oversubscription: 4}"),
+    ("cluster.clients.machines", "cluster.clients={machines: 3, per_server: 1}"),
+    ("kuafu.retry.attempts", "kuafu.retry.attempts=9", READ),
+    ("pangu.client.hedge", "pangu.client.hedge=95%", "load=[{kind: write, clients: 1, file_size: 1MB}]"),
+    ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.replicas=1", READ),
+    ("pangu.client.hedge", "pangu.client.hedge=95%", "pangu.redundancy=rs-6-3", READ),
+    ("pangu.hot", "pangu.hot={}", f"load=[{{{ONLINE}, mix: {{read: 1}}}}]"),
+    ("pangu.log_file.acknowledged_by", "pangu.log_file.acknowledged_by=majority",
+     "load=[{kind: append, clients: 1, record_size: 4KiB}]"),
+    ("pangu.block_file.slow_after", "pangu.block_file.slow_after=5s", READ),
+    ("pangu.request.write_cost", "pangu.request.write_cost=1ms", f"load=[{{{ONLINE}, mix: oltp}}]"),
+    ("pangu.coding.delay", "pangu.coding.delay=1s"),
+    ("pangu.repair.bundle", "pangu.repair.bundle=rack-pair", "pangu.redundancy=rs-6-3"),
+    ("pangu.repair.per_server", "pangu.repair={bundle: rack-pair, per_server: 8}"),
+    ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
+    ("pangu.repair.rate", "pangu.repair.rate=1MB/s", "durability={repair: {time: 1h}}"),
+    ("pangu.survey", "pangu={survey: {}}"),
+    # 30 GB in 10 s are 3 GB/s, 8 % of 240 disks of 150 MB/s.
+    ("pangu.scrub", "pangu.scrub={every: 10s}", READ),
+    ("pangu.rebalance.bandwidth", "pangu.rebalance={kind: lazy, bandwidth: 1MB/s}"),
+    ("load[0].max_in_flight", "load=[{kind: read, clients: 1, max_in_flight: 5}]"),
+    ("load[0].class", "cluster.sharing.classes=false", "load=[{kind: read, clients: 1, class: background}]"),
+    ("load[0].popularity", "pangu.dataset.bytes=1GB", "load=[{kind: read, clients: 1, popularity: zipf}]"),
+    ("load[0].popularity", "load=[{kind: append, clients: 1, record_size: 1kB, popularity: zipf}]"),
+    ("load[0].read_size", f"load=[{{{MIX}, ratios: {{write: 1}}, file_size: 1MB, read_size: 1kB}}]"),
+    ("load[0].file_size", f"load=[{{{MIX}, ratios: {{read: 1}}, file_size: 1MB}}]"),
+    ("load[0].files", f"load=[{{{MIX}, ratios: {{read: 1}}, files: 5}}]"),
+    ("load[0].popularity", f"load=[{{{MIX}, ratios: {{write: 1}}, file_size: 1MB, popularity: zipf}}]"),
+    ("load[0].mix.append_size", f"load=[{{{ONLINE}, mix: {{read: 1, append_size: 1MB}}}}]"),
+    ("load[0].mix.read_size", f"load=[{{{ONLINE}, mix: {{write: 1, read_size: 1MB}}}}]"),
+    ("load[0].mix.write_size", f"load=[{{{ONLINE}, mix: {{read: 1, write_size: 1MB}}}}]"),
+    ("load[0].appends_to", f"load=[{{{ONLINE}, mix: tpcc, appends_to: file}}]"),
+    ("load[0].file_size", f"load=[{{{ONLINE}, mix: {{append: 1}}, file_size: 1GiB}}]"),
+    ("load[0].outstanding", f"load=[{{kind: nuwa, ratios: {{get: 1}}, {OPEN}, outstanding: 4}}]"),
+    ("load[0].sessions", "load=[{kind: nuwa, ratios: {get: 1}, clients: 1, sessions: 4}]"),
+    ("load[0].pause_every", "load=[{kind: lock, clients: 2, hold: 1s, pause_every: 5s}]"),
+    ("load[0].think", f"load=[{{kind: rpc, {OPEN}, think: 1s}}]"),
+    ("load[0].fanout", "load=[{kind: rpc, outstanding: 1, discovery: {}, fanout: 3}]"),
+    ("load[0].think", "load=[{kind: nuwa-history, ratios: {get: 1}, script: [], think: 1s}]"),
+    ("load[0].jobs[0].weight", "fuxi={}",
+     f"load=[{{kind: fuxi-jobs, clients: 1, order: in-turn, jobs: [{{weight: 2, job: {JOB}}}]}}]"),
+    ("load[0].rate", *_trace("task", "rate: 1MB/s")),
+    ("load[0].shortest", *_trace("bytes", "shortest: 2s")),
+    ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
+    ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
+    ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
+    ("load[0].disk_writes", "fuxi={}", "ecs={}",
+     "load=[{kind: ecs-instances, clients: 1, program: idle, disk_writes: 5}]"),
+    ("load[0].change_every", "fuxi={}", "ecs={}", "load=[{kind: ecs-instances, clients: 1, change_every: 5s}]"),
+    ("load[0].terminal_waits", *_database("replicas: 0"),
+     f"load=[{{kind: rds-oltp, database: db, {OPEN}, terminal_waits: false}}]"),
+    ("fuxi.schedule.preemption", "fuxi={schedule: {preempts: false, preemption: largest}}"),
+    ("fuxi.schedule.reclaim_every", "fuxi={schedule: {reclaim_every: 1s}}"),
+    ("fuxi.jobs.blacklist.task_after", "fuxi={jobs: {blacklist: {enabled: false, task_after: 1}}}"),
+    ("load[0].jobs[0].job.tasks.t.time", *_task("time: 1s, times: [2s]")),
+    ("load[0].jobs[0].job.tasks.t.rate", *_task("program: 'program.py:Program', rate: 1MB/s")),
+    ("load[0].jobs[0].job.tasks.t.normal_runtime", *_task("backup: false, normal_runtime: 1s")),
+    ("load[0].jobs[0].job.tasks.t.output.path", *_task("output: {path: /out}")),
+    ("ots.hot.split_above", "fuxi={}", "ots={hot: {kind: leave-alone, split_above: 7/s}}"),
+    ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
+    ("ecs.placement", "fuxi={}", "ecs={placement: worst-fit}",
+     f"load=[{{kind: instance-packing, format: {next(iter(INSTANCE_FORMATS))}, file: trace.csv}}]"),
+    ("rds.databases[0].cores", *_database("flavour: g-large, cores: 16")),
+    ("rds.databases[0].when_standby_silent", *_database("standby: false, when_standby_silent: wait")),
+    ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
+    ("faults[0].dark_for", "faults=[{kind: cluster-brownout, at: 1s, dark_for: 5s}]"),
+)  # fmt: skip
+
+
+def _loaded(*settings: str) -> Loaded:
+    return load_text(BASE, overrides=settings)
+
+
+def _ineffective(loaded: Loaded) -> list[str]:
+    return sorted(warning.message for warning in loaded.warnings if " has no effect " in warning.message)
+
+
+# Combinations within a scenario
+
+
+@pytest.mark.parametrize(("rule", "example"), list(zip(RULES, EXAMPLES, strict=True)), ids=[row[0] for row in EXAMPLES])
+def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
+    key, *settings = example
+    (tmp_path / "program.py").write_text(PROGRAM, encoding="utf-8")
+    loaded = load_text(BASE, tmp_path, overrides=settings)
+    assert _ineffective(loaded) == [f"{key} has no effect {rule.reason}"]
+    assert _ineffective(load_text(resolved_yaml(loaded.scenario), tmp_path)) == _ineffective(loaded)
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ("pangu.client.hedge=95%", "pangu.hot={}", "pangu.scrub={}", READ),
+        ("pangu.client.hedge=95%", "pangu.log_file.acknowledged_by=majority", f"load=[{{{ONLINE}, mix: oltp}}]"),
+        ("pangu.client.hedge=95%", "pangu.log_file.acknowledged_by=majority", "fuxi={}", TABLE),
+        ("pangu.coding.delay=1s", "pangu.redundancy=rs-6-3"),
+        ("pangu.coding.delay=300s", "load=[{kind: read, clients: 1, max_in_flight: 10000}]"),
+        ("pangu.rebalance={kind: threshold, bandwidth: 1MB/s}",),
+        ("pangu.replicas=3", "pangu.redundancy=replicas-2"),
+    ],
+)
+def test_effective_options_and_spelled_out_defaults_get_no_warning(settings):
+    assert _ineffective(_loaded(*settings)) == []
+
+
+def test_replicas_that_the_redundancy_overrides_get_a_warning():
+    (warning,) = _ineffective(_loaded("pangu.replicas=2", "pangu.redundancy=replicas-3"))
+    assert warning.startswith("pangu.replicas has no effect")
+
+
+def test_setting_one_key_of_the_masters_log_keeps_the_other_defaults():
+    log = PanguConfig.model_validate({"log": {"window": 3}}).log
+    assert log == PanguConfig().log.model_copy(update={"window": 3})
+
+
+@pytest.mark.slow
+def test_shipped_scenarios_have_no_ineffective_options(scenarios: Path, data_dir: Path):
+    files = [file for file in scenarios.rglob("*.yaml") if "regressions" not in file.parts]
+    files += (PACKAGE / "cli" / "templates").glob("*.yaml")
+    assert [(file.name, found) for file in files if (found := _ineffective(load(file, data=[data_dir])))] == []
+
+
+# Options with an effect that no other test shows
+
+#: A machine is lost while clients saturate the network cards, so that repairs compete with them.
+REPAIR = (
+    "duration=20s", "pangu.heartbeat={every: 1s, timeout: 3s}", "cluster.machine.nic=1Gbit/s",
+    "faults=[{kind: machine-loss, at: 1s, target: {machine: r9/m1}}]", "load=[{kind: read, clients: 16}]",
+)  # fmt: skip
+CODING = (
+    "duration=20s", "pangu={redundancy: rs-6-3, coding: {delay: 1s}}",
+    "load=[{kind: write, clients: 2, file_size: 384MiB, limit: 2}]",
+)  # fmt: skip
+LONG_JOB = ("duration=20s", *_task("time: 1m"))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("settings", "options"),
+    [
+        (REPAIR, ("pangu.repair.weight=8", "cluster.sharing.background=8", "load[0].popularity=zipf")),
+        (CODING, ("pangu.coding.rate=10MB/s", "pangu.coding.per_cluster=1")),
+        (LONG_JOB, ("load[0].time_limit=5s",)),
+    ],
+)
+def test_an_option_without_a_warning_changes_the_run(settings, options):
+    baseline = build(_loaded(*settings)).run().digest
+    for option in options:
+        loaded = _loaded(*settings, option)
+        assert _ineffective(loaded) == [], option
+        assert build(loaded).run().digest != baseline, option
+
+
+# Guards for new keys
+
+#: The keys of the Pangu section that the batched model reads. All others belong in ``IGNORED_KEYS``.
+BATCHED_KEYS = (
+    "model masters replicas redundancy chunk_size placement rebalance dataset.bytes dataset.file_size scrub.every "
+    "heartbeat.every heartbeat.timeout heartbeat.scan repair.order repair.per_server repair.per_cluster "
+    "repair.per_cluster_share repair.rate repair.dispatch_cost repair.delay repair.lazy_below repair.source "
+    "repair.target repair.spread repair.retry_after drain.bandwidth drain.per_server drain.per_cluster "
+    "drain.retry_after drain.linger"
+)
+#: Fields that no code reads by their literal name, with the reason.
+READ_INDIRECTLY = {
+    "scanlengthdistribution": "has one allowed value; accepted so that property files of YCSB load unchanged",
+}
+
+
+def _models(annotation: Any) -> Iterator[type[BaseModel]]:
+    if isinstance(annotation, type) and issubclass(annotation, BaseModel):
+        yield annotation
+    for argument in get_args(annotation):
+        yield from _models(argument)
+
+
+def _leaves(model: type[BaseModel], prefix: str) -> Iterator[str]:
+    for name, field in model.model_fields.items():
+        sections = [inner for inner in _models(field.annotation) if inner.__name__.endswith("Config")]
+        yield from _leaves(sections[0], f"{prefix}{name}.") if sections else [prefix + name]
+
+
+def _names_read(folder: Path) -> set[str]:
+    """Every attribute name and every one-word string in the Python files of a folder."""
+    text = "\n".join(file.read_text(encoding="utf-8") for file in folder.rglob("*.py"))
+    # Dotted keys in descriptions and messages are not reads.
+    code = re.sub(r'"""[\s\S]*?"""|#.*|(f?)"[^"\n]*"', lambda match: match[0] if match[1] else "", text)
+    return {*re.findall(r"\.(\w+)", code), *re.findall(r'"(\w+)"', text)}
+
+
+def test_every_pangu_key_is_either_read_or_reported_by_the_batched_model():
+    ignored = tuple(f"{key}." for key in IGNORED_KEYS)
+    unreported = {key for key in _leaves(PanguConfig, "") if not f"pangu.{key}.".startswith(ignored)}
+    assert unreported == set(BATCHED_KEYS.split())
+    # These are read on the model's behalf: by the wiring, the roles, and PanguConfig.scheme.
+    indirect = {"model", "masters", "replicas", "redundancy", "placement", "rebalance"}
+    assert {key.rpartition(".")[2] for key in unreported} - indirect <= _names_read(PACKAGE / "pangu" / "batched")
+
+
+@pytest.mark.slow
+def test_every_key_of_a_scenario_is_read_somewhere():
+    """A check by name: it finds a key that was declared and never wired up, unless another key has the same name."""
+    models, pending = set(), [Scenario]
+    while pending:
+        if (model := pending.pop()) not in models:
+            models.add(model)
+            pending += [inner for field in model.model_fields.values() for inner in _models(field.annotation)]
+    assert len(models) > 200
+    fields = {name for model in models for name in model.model_fields}
+    assert fields - _names_read(PACKAGE) == READ_INDIRECTLY.keys()
+
+
+def test_the_batched_model_names_the_changed_keys_that_it_ignores():
+    loaded = _loaded(
+        "pangu.client.hedge=95%", "pangu.repair.weight=0.1", "pangu.repair.rate=1MB/s", "pangu.lease=60s",
+        "cluster.sharing.background=4", "pangu.rebalance={kind: none, disks: {}}", "nuwa={servers: 7}",
+    )  # fmt: skip
+    keys = "pangu.repair.weight, pangu.client.hedge, cluster.sharing.background, nuwa.servers, pangu.rebalance.disks"
+    assert left_out(loaded.scenario) == (f"the batched model leaves out these keys: {keys}",)
+    assert left_out(load_text(resolved_yaml(loaded.scenario)).scenario) == left_out(loaded.scenario)
+    assert left_out(_loaded().scenario) == ()
+
+
+# Commands
+
+
+@pytest.fixture
+def file(tmp_path: Path) -> str:
+    path = tmp_path / "options.yaml"
+    path.write_text(BASE, encoding="utf-8")
+    return str(path)
+
+
+@pytest.mark.slow
+def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_path, capsys):
+    settings = ["--set=pangu.model=batched", "--set=twin=true", "--vary=pangu.repair.weight=1,0.1", "--runs=2"]
+    assert invoke(["compare", file, *settings, "-q", "--no-figures", "-o", str(tmp_path / "out")]) == ExitCode.DONE
+    twin, weight = capsys.readouterr().err.splitlines()
+    assert twin.startswith("warning: twin has no effect")
+    assert weight.endswith("weight=0.1 2 runs: the batched model leaves out these keys: pangu.repair.weight")
+
+
+def test_run_warns_of_a_sweep_and_compare_repeats_the_warnings_of_results(queue, tmp_path, capsys):
+    folders = []
+    for seed in (1, 2):
+        settings = ["--set=kuafu.retry.attempts=9", "--set=sweep={duration: [1h, 2h]}", f"--seed={seed}"]
+        invoke(["run", str(queue), *settings, "--json", "-q", "--no-figures", "-o", str(tmp_path / "out")])
+        printed = capsys.readouterr()
+        assert "sweep has no effect in `feitian run`: use `feitian sweep` to vary duration" in printed.err
+        folders.append(json.loads(printed.out)["directory"])
+    assert invoke(["compare", *folders]) == ExitCode.DONE
+    assert capsys.readouterr().err.count("kuafu.retry.attempts has no effect") == 2
+
+
+def test_place_warns_of_an_axis_that_cannot_change_a_layout(file, capsys):
+    assert invoke(["place", file, "--vary=pangu.repair.rate=1MB/s,2MB/s", "--vary=pangu.dataset.bytes=1GB,2GB"]) == 0
+    (warning,) = capsys.readouterr().err.splitlines()
+    assert warning.startswith("warning: pangu.repair.rate has no effect in `feitian place`")
+
+
+def test_validate_prints_the_warnings_of_its_variants(queue, monkeypatch, capsys):
+    quantity = {"quantity": "q", "metric": "workloads.dropped_count", "published": "1", "tolerance": "5%", "source": "-"}
+    validation = {"source": "none", "quantities": [{**quantity, "given": {"kuafu.retry.attempts": "9"}}]}
+    queue.write_text(f"{queue.read_text()}validation: {json.dumps(validation)}\n", encoding="utf-8")
+    monkeypatch.setattr("feitian_sim.experiments.shipped_scenarios.validations", lambda _: [queue])
+    invoke(["validate", "-q"])
+    assert "kuafu.retry.attempts has no effect" in capsys.readouterr().err
+
+
+@pytest.mark.slow
+def test_check_prints_the_warnings_of_its_scenario(scenarios, tmp_path, capsys):
+    arguments = ["--set=kuafu.retry.attempts=9", "--seeds=1", "-q", "-o", str(tmp_path)]
+    invoke(["check", str(scenarios / "check" / "nuwa.yaml"), *arguments])
+    assert "kuafu.retry.attempts has no effect" in capsys.readouterr().err
