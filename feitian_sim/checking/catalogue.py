@@ -84,6 +84,7 @@ from feitian_sim.checking.pages import (
     WritingPagesRunOnce,
 )
 from feitian_sim.checking.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
+from feitian_sim.checking.physical_bounds import DisksKeepTheirLimits, LinksKeepTheirCapacity, ReadsAreCovered
 from feitian_sim.checking.promises import Core
 from feitian_sim.checking.queries import StatementsEnd, query_invariants
 from feitian_sim.checking.quota_return import BorrowedIsGivenBack
@@ -143,6 +144,9 @@ def _all(config: CheckConfig) -> list[Invariant]:
         OneFate(config),
         QueuesAreBounded(),
         PortsOnly(),
+        DisksKeepTheirLimits(),
+        ReadsAreCovered(),
+        LinksKeepTheirCapacity(),
         *_of_the_log(),
         *_of_nuwa(tree),
         *_of_histories(),

@@ -57,7 +57,7 @@ class ProcessAccount:
 
 
 class DiskAccount:
-    """Account of a disk. Its requests are small reads, writes and syncs, but no writes that the cache takes at once."""
+    """Account of a disk. Its requests are those of its queue: no writes that a volatile cache takes at once."""
 
     __slots__ = ("_machine", "_sim", "bulk_bytes", "busy", "latency_ns", "requests")
 
@@ -75,6 +75,11 @@ class DiskAccount:
     def moved(self, owner: Owner, size_bytes: int) -> None:
         """A process reads or writes so many bytes."""
         self._machine.of(owner).disk_bytes += size_bytes
+
+    def transferred(self, owner: Owner | None, size_bytes: int) -> None:
+        """A transfer that is one request of the disk has ended."""
+        self.bulk_bytes += size_bytes
+        self._machine.of_disk_user(owner).disk_bytes += size_bytes
 
     def began(self, job: Job) -> None:
         """See :class:`~feitian_sim.hardware.service_queue.QueueAccount`."""
@@ -151,6 +156,11 @@ class MachineAccount:
         """The account of the process to which an owner belongs."""
         return self._owners.get(owner) or self._meet(owner)
 
+    def of_disk_user(self, owner: Owner | None) -> ProcessAccount:
+        """The account for an owner's transfers to and from disks: for one elsewhere, that of the storage role."""
+        account = self.process("") if owner is None else self.of(owner)
+        return self.process(self._machine.storage_role) if account is self.processes.get("") else account
+
     def _meet(self, owner: Owner) -> ProcessAccount:
         whole = owner.whole or owner
         found = self.process(next((one.role for one in self._machine.daemons if one.is_life(whole)), ""))
@@ -195,9 +205,10 @@ class MachineAccount:
         transfer = _Transfer(flow, self._machine, self._card)
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
-        transfer.process = self.process("") if flow.owner is None else self.of(flow.owner)
-        if transfer.disks and transfer.process is self.processes.get(""):
-            transfer.process = self.process(self._machine.storage_role)
+        if transfer.disks:
+            transfer.process = self.of_disk_user(flow.owner)
+        else:
+            transfer.process = self.process("") if flow.owner is None else self.of(flow.owner)
         self.flows[flow] = transfer
 
     def end(self, flow: Flow) -> None:

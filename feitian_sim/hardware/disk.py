@@ -1,14 +1,15 @@
-"""Disk: a FIFO queue for small reads and writes, a volatile cache, links for bulk transfers, and its failures.
+"""Disk: a queue of requests, a write cache, links for bulk transfers, and its failures.
 
-Small reads and writes wait for the one head: positioning (``seek``), then the bytes at the sequential bandwidth. A
+Every read, write, sync and transfer goes through the queue, whose module has the cost model (:mod:`.disk_queue`). A
 write that fits into the cache is accepted at once, and is lost if the machine crashes before a sync. One that does not
 fit goes to the medium together with the whole cache. A sync writes the cache back and adds ``sync_latency``. Everything
-written before the sync's turn came is durable when it ends.
+written before the sync's turn came is durable when it ends. A non-volatile cache is written back in the background
+instead, and a sync waits only for writes that did not fit into it.
 
 Bulk transfers are fluid flows over links of the network (:mod:`feitian_sim.hardware.network`): ``read``, ``write`` and,
-where one head serves both, ``head``, whose capacity is the larger bandwidth. Small IO, which is logs and metadata, shares
-them with the flows as :mod:`feitian_sim.hardware.sharing` says. If ``cluster.sharing`` is null, the queue and the links
-do not slow each other, and where small IO is a large share of a disk's time, the disk is too fast by it.
+where one head serves both, ``head``, whose capacity is the larger bandwidth. The queue shares them with the flows as
+:mod:`feitian_sim.hardware.sharing` says. If ``cluster.sharing`` is null, the queue and the links do not slow each other,
+and where small requests are a large share of a disk's time, the disk is too fast by it.
 
 Failures: for good (:meth:`Disk.fail`), slow (``slow_factor``, for queue and links alike), a crash of the machine, and
 damage to stored data, which :class:`~feitian_sim.kernel.DiskContents` applies, because only it knows what is stored
@@ -31,16 +32,18 @@ from typing import TYPE_CHECKING, Any, Literal
 
 from feitian_sim.hardware.disk_faults import DiskFaults
 from feitian_sim.hardware.disk_models import DiskConfig
-from feitian_sim.hardware.facts import DiskDamaged, DiskFailed, DiskReplaced, IoFailed
+from feitian_sim.hardware.disk_queue import Access, DiskQueue, Place
+from feitian_sim.hardware.facts import DiskAccessed, DiskDamaged, DiskFailed, DiskReplaced, IoFailed
 from feitian_sim.hardware.journal import Journal
 from feitian_sim.hardware.power_draw import PowerDraw
 from feitian_sim.hardware.service_queue import Job, ServiceQueue
-from feitian_sim.kernel import SECOND, DiskContents, Owner, SimulatedError, Simulation
+from feitian_sim.kernel import MICROSECOND, SECOND, DiskContents, Owner, SimulatedError, Simulation
 from feitian_sim.kernel.units import bytes_per_s
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.accounts import DiskAccount
     from feitian_sim.hardware.daemon import Daemon
+    from feitian_sim.hardware.flows import Flow
     from feitian_sim.hardware.machine import Machine
     from feitian_sim.hardware.network import Network
 
@@ -53,6 +56,8 @@ Covered = dict[str, tuple[int, int]]
 READ_LINK = "disk-read"
 WRITE_LINK = "disk-write"
 HEAD_LINK = "disk-head"
+#: Time of a sync to a non-volatile cache: a command to a RAID controller and its completion.
+_CACHE_SYNC_NS = 100 * MICROSECOND
 
 
 class DiskRefusal(SimulatedError):
@@ -109,11 +114,16 @@ class Disk:
         #: Capacity, and what is taken of it.
         self.capacity_bytes: int = config.capacity
         self.used_bytes = 0
-        #: Bytes in the volatile cache.
+        #: Bytes in the cache that are not on the medium yet.
         self.unsynced_bytes = 0
-        self._slow_factor = 1.0
-        self._queue = ServiceQueue(sim, 1)
-        self._shared = network.shared
+        self._queue = DiskQueue(network, config)
+        # Transfers that wait for their turn, each with the link that it needs.
+        self._held: dict[tuple[Flow, int], None] = {}
+        # With a non-volatile cache: the syncs that it answers, the bytes of writes for the next write-back, and the last
+        # write that did not fit.
+        self._cache_syncs = ServiceQueue(sim, 1) if config.nonvolatile_cache else None
+        self._destage_bytes = 0
+        self._overflow: Job | None = None
         #: Called right before a sync is durable and right after, before its own callback: for faults that kill on the
         #: spot.
         self.sync_watches: list[Callable[[SyncPoint, Owner], object]] = []
@@ -136,6 +146,7 @@ class Disk:
         self.read_links: tuple[int, ...] = (self.read_link,)
         #: The links that a flow to this disk crosses.
         self.write_links: tuple[int, ...] = (self.write_link,)
+        self.network.disks[self.read_link] = self.network.disks[self.write_link] = self
         rates = {self.read_link: read, self.write_link: write}
         if self.config.half_duplex:
             head = add(f"{self.name}/head", max(read, write), HEAD_LINK)
@@ -195,15 +206,40 @@ class Disk:
         if self.trouble.occupied_bytes and size_bytes > self.free_bytes:
             raise DiskFull(f"{self.name} has {self.free_bytes} bytes left, not {size_bytes}")
 
-    # Small reads and writes
+    # Reads and writes
 
-    def read(self, size_bytes: int, owner: Owner, callback: Callable[..., object], *args: Any) -> None:
-        """Read; ``callback(*args)`` is called at the end."""
+    def read(
+        self,
+        size_bytes: int,
+        owner: Owner,
+        callback: Callable[..., object],
+        *args: Any,
+        place: Place | None = None,
+        send_bps: int = 0,
+    ) -> None:
+        """Read in one request; ``callback(*args)`` is called at the end.
+
+        ``place``: where it starts, so that it can continue the previous read. ``send_bps``: the rate at which the caller
+        sends the data on, in bits per second. It can start before the last byte is read, so it is called earlier.
+        """
         if self.works:
             if self.account is not None:
                 self.account.moved(owner, size_bytes)
-            service_ns = self.config.seek + _transfer_ns(size_bytes, self.config.read_bandwidth)
-            self._submit(self.read_links[-1], lambda: service_ns, owner, self._end_io, "read", owner, callback, args)
+            transfer_ns = _transfer_ns(size_bytes, self.config.read_bandwidth)
+            overlap_ns = min(transfer_ns, _transfer_ns(size_bytes, send_bps)) if send_bps else 0
+            access = Access(size_bytes, transfer_ns, place, 0, overlap_ns)
+            ended = (access, self._sim.now, owner, callback, args)
+            self._queue.request(self.read_links[-1], "online", transfer_ns, lambda: access, owner, self._end_read, *ended)
+
+    def _end_read(
+        self, access: Access, start_ns: int, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]
+    ) -> None:
+        self.network.count_bytes(READ_LINK, access.size_bytes)
+        if self.network.is_traced:
+            self.trace(
+                self.read_link, access.size_bytes, start_ns, seeks=access.place is None, ahead_ns=access.overlap_ns
+            )
+        self._end_io("read", owner, callback, args)
 
     def write(self, size_bytes: int, owner: Owner, callback: Callable[..., object] | None = None, *args: Any) -> None:
         """Write, into the cache while it has room; ``callback(*args)`` is called when the disk has accepted it."""
@@ -213,12 +249,117 @@ class Disk:
             self.account.moved(owner, size_bytes)
         if self.unsynced_bytes + size_bytes <= self.config.cache:
             self.unsynced_bytes += size_bytes
+            if self._cache_syncs is not None and size_bytes:
+                self._destage(size_bytes)
             if callback is not None:
                 owner.call_later(0, callback, *args)
         else:
-            ended = (owner, callback or _taken, args)
-            link = self.write_links[-1]
-            self._submit(link, lambda: self._write_back_ns(size_bytes), owner, self._end_io, "write", *ended)
+            access, ended = partial(self._write_back, size_bytes), ("write", owner, callback or _taken, args)
+            transfer_ns = _transfer_ns(size_bytes, self.config.write_bandwidth)
+            job = self._queue.request(self.write_links[-1], "online", transfer_ns, access, owner, self._end_io, *ended)
+            self._overflow = job
+
+    def _write_back(self, size_bytes: int, extra_ns: int = 0) -> Access:
+        """The access that writes these bytes, together with all that a volatile cache holds."""
+        if self._cache_syncs is None:
+            size_bytes += self.unsynced_bytes
+            self.unsynced_bytes = 0
+        self.network.count_bytes(WRITE_LINK, size_bytes)
+        return Access(size_bytes, _transfer_ns(size_bytes, self.config.write_bandwidth), None, extra_ns)
+
+    def _destage(self, size_bytes: int) -> None:
+        """Write bytes of a non-volatile cache back in the background, with those that arrive until its turn."""
+        is_queued = self._destage_bytes > 0
+        self._destage_bytes += size_bytes
+        if is_queued:
+            return
+
+        def access() -> Access:
+            nonlocal size_bytes
+            size_bytes, self._destage_bytes = self._destage_bytes, 0
+            return self._write_back(size_bytes)
+
+        def written() -> None:
+            self.unsynced_bytes -= size_bytes
+
+        self._queue.request(self.write_links[-1], "background", 0, access, self.network.disk_owner, written)
+
+    # Transfers
+
+    @property
+    def is_serving(self) -> bool:
+        """Whether its queue is served: it works and does not hang."""
+        return not self.failed and self.machine.up and not self.trouble.hung
+
+    def links_with(self, link: int) -> tuple[int, ...]:
+        """All links that a transfer over ``read_link`` or ``write_link`` crosses."""
+        return self.read_links if link == self.read_link else self.write_links
+
+    def bytes_per_s(self, link: int) -> float:
+        """The present bandwidth of one of its links."""
+        return self._link_rates[link] / self.slow_factor
+
+    def serve(self, flow: Flow, link: int) -> None:
+        """Position for a transfer that reads (``read_link``) or writes (``write_link``), and release it then."""
+        network, config = self.network, self.config
+        size_bytes, is_read = min(flow.size_bytes, network.disk_piece_bytes), link == self.read_link
+        is_bulk = size_bytes < flow.size_bytes
+        if is_bulk and not config.half_duplex:
+            network.release(flow, int(config.seek * self.slow_factor))
+            return
+        fits = self.unsynced_bytes + size_bytes <= config.cache
+        is_cached = self._cache_syncs is not None and fits and not is_read and not is_bulk
+        transfer_ns = _transfer_ns(size_bytes, config.read_bandwidth if is_read else config.write_bandwidth)
+        has_started = is_cached
+
+        def access() -> Access | None:
+            nonlocal has_started
+            if is_cached:
+                return Access(size_bytes, transfer_ns)
+            has_started = self._held.pop((flow, link), False) is None and flow.active
+            if not has_started:
+                return None
+            place = flow.place if is_read else None
+            return Access(flow.size_bytes, transfer_ns, place, 0, 0, is_bulk, release)
+
+        def release(delay_ns: int) -> None:
+            network.release(flow, delay_ns)
+            if network.is_traced and not is_bulk:
+                seeks = flow.place is None or not is_read
+                self.trace(link, size_bytes, flow.start_ns, seeks=seeks, ahead_ns=delay_ns + transfer_ns)
+
+        def ended() -> None:
+            if has_started and not is_bulk:
+                network.count_bytes(READ_LINK if is_read else WRITE_LINK, size_bytes)
+                if self.account is not None:
+                    self.account.transferred(flow.owner, size_bytes)
+            if is_cached:
+                self.unsynced_bytes -= size_bytes
+
+        if is_cached:
+            self.unsynced_bytes += size_bytes
+            network.release(flow, 0)
+        else:
+            self._held[flow, link] = None
+        traffic_class = "background" if is_cached else flow.traffic_class
+        self._queue.request(self.links_with(link)[-1], traffic_class, transfer_ns, access, network.disk_owner, ended)
+
+    def _release_held(self) -> None:
+        """The queue has stopped: transfers that wait for it move to the disk's links, where they stall."""
+        held, self._held = self._held, {}
+        for flow, link in held:
+            self.network.release(flow, 0, () if link in flow.path else self.links_with(link))
+
+    def trace(
+        self, link: int, size_bytes: int, start_ns: int, *, seeks: bool, is_bulk: bool = False, ahead_ns: int = 0
+    ) -> None:
+        """Publish an access that ends after ``ahead_ns``, for the invariants on physical bounds."""
+        config = self.config
+        # Bulk transfers share no time with the queue where nothing is shared, and none for positioning on an SSD.
+        channel = self.network.links.names[self.links_with(link)[-1]] + " (bulk)" * (is_bulk and not self.network.sharing)
+        positioning_ns = int(config.seek / config.max_queue_gain) if seeks and (config.half_duplex or not is_bulk) else 0
+        times = (start_ns, self._sim.now + ahead_ns, positioning_ns)
+        self._sim.emit(DiskAccessed(channel, link == self.read_link, is_bulk, size_bytes, *times, self._link_rates[link]))
 
     def position(
         self,
@@ -227,12 +368,12 @@ class Disk:
         on_done: Callable[[], object],
         on_fail: Callable[[str], object],
     ) -> None:
-        """Move the head so many times to data that a bulk transfer reads or writes in pieces; the transfer is separate.
+        """Move the head so many times to the further parts that a transfer reads; the transfer itself pays for the first.
 
         It shares the head with bulk transfers, so that all together take as long as the head is busy. A solid-state
         disk has no head and serves many pieces at once: there it takes no time. ``on_fail(reason)`` as for transfers.
         """
-        size_bytes = self.config.positioning_bytes(times)
+        size_bytes = self.config.positioning_bytes(max(0, times))
         if not size_bytes:
             owner.run(on_done)
             return
@@ -260,37 +401,16 @@ class Disk:
         if self.failed or not self.machine.up:
             return None
         covered: Covered = {}
-        begin = partial(self._sync_ns, covered)
-        job = self._submit(self.write_links[-1], begin, owner, self._synced, covered, owner, callback, args)
+        ended = (self._synced, covered, owner, callback, args)
+        overflow = self._overflow
+        if self._cache_syncs is not None and (overflow is None or not self._queue.has(overflow)):
+            job = self._cache_syncs.submit(partial(self._cache_sync_ns, covered), owner, *ended)
+        else:
+            job = self._queue.request(self.write_links[-1], "online", 0, partial(self._sync, covered), owner, *ended)
         if job is not None:
             # A paused process is told later; the data is on the disk already.
             job.at_once = True
         return job
-
-    def _submit(
-        self, link: int, service: Callable[[], int], owner: Owner, callback: Callable[..., object], *args: Any
-    ) -> Job | None:
-        """Queue a small request for the head; it also waits for pieces of the bulk transfers on ``link``."""
-        shared = self._shared.get(link)
-        if shared is None:
-            return self._queue.submit(service, owner, callback, *args)
-        bulk_ns = shared.bulk_ns(self._sim.now) if shared.flows else 0
-
-        def served_ns() -> int:
-            service_ns = service()
-            if not shared.flows:
-                return service_ns
-            wait_ns = shared.wait_ns(bulk_ns, self._sim.now, int(service_ns * self._slow_factor))
-            if wait_ns and self._queue.power is not None:
-                # The pieces have their energy as a part of the transfer.
-                self._queue.power.add_busy(-wait_ns)
-            if wait_ns and self.account is not None:
-                # And their time.
-                self.account.busy.add(-wait_ns)
-            # The queue multiplies all by the slow factor, by which the links are slower already.
-            return int(wait_ns / self._slow_factor) + service_ns
-
-        return self._queue.submit(served_ns, owner, callback, *args)
 
     def journal(self, name: str) -> Journal:
         """The journal called ``name``: the one that is on the disk, or a new and empty one."""
@@ -298,16 +418,18 @@ class Disk:
             self._journals[name] = Journal(self, name)
         return self._journals[name]
 
-    def _write_back_ns(self, size_bytes: int) -> int:
-        total_bytes = self.unsynced_bytes + size_bytes
-        self.unsynced_bytes = 0
-        return self.config.seek + _transfer_ns(total_bytes, self.config.write_bandwidth) if total_bytes else 0
+    def _sync(self, covered: Covered) -> Access | None:
+        self._cover(covered)
+        return self._write_back(0, self.config.sync_latency) if self.unsynced_bytes or self.config.sync_latency else None
 
-    def _sync_ns(self, covered: Covered) -> int:
+    def _cache_sync_ns(self, covered: Covered) -> int:
+        self._cover(covered)
+        return int(_CACHE_SYNC_NS * self.slow_factor)
+
+    def _cover(self, covered: Covered) -> None:
         for name, journal in self._journals.items():
             if not journal.is_settled:
                 covered[name] = (journal.appended_count, journal.generation)
-        return self._write_back_ns(0) + self.config.sync_latency
 
     def _synced(self, covered: Covered, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
         if self.trouble.active and self.trouble.sync_fails():
@@ -361,7 +483,7 @@ class Disk:
 
     def transfer_ns(self, link: int, size_bytes: int) -> int:
         """Time for which the disk works for so many bytes of a bulk transfer over one of its links."""
-        return int(size_bytes / self._link_rates[link] * self._slow_factor * SECOND)
+        return int(size_bytes / self._link_rates[link] * self.slow_factor * SECOND)
 
     def add_moves(self, times: int) -> None:
         """Add the energy of so many moves of the head for bulk transfers: full power while it moves."""
@@ -378,21 +500,26 @@ class Disk:
     @property
     def slow_factor(self) -> float:
         """Factor by which everything takes longer than on a healthy disk."""
-        return self._slow_factor
+        return self._queue.slowdown
 
     @slow_factor.setter
     def slow_factor(self, factor: float) -> None:
         assert factor > 0, f"{self.name} cannot be {factor} times slower"
-        self._slow_factor = factor
-        self._queue.slow_factor = factor
+        self._queue.slowdown = factor
         self._set_links()
 
     def crash(self) -> None:
         """The machine went down: drop waiting requests, the cache and the unsynced tails of journals."""
-        self._queue.clear()
-        self.unsynced_bytes = 0
+        self._drop_requests()
         for name, journal in self._journals.items():
             journal.crash(self.trouble.tear(name))
+
+    def _drop_requests(self) -> None:
+        self._queue.clear()
+        if self._cache_syncs is not None:
+            self._cache_syncs.clear()
+        self.unsynced_bytes = self._destage_bytes = 0
+        self._release_held()
 
     def settle_down(self) -> None:
         """The machine is down and its processes are dead: wipe the disk, if a fault asked for that."""
@@ -429,7 +556,7 @@ class Disk:
             return
         self.failed = True
         self._empty()
-        self._queue.clear()
+        self._drop_requests()
         self._set_links()
         self.settle_power()
         self._sim.emit(DiskFailed(self.name, self.machine.name, self.machine.rack_name, cause))
@@ -485,10 +612,14 @@ class Disk:
     def _set_links(self) -> None:
         still = self.failed or self.trouble.hung
         for link, rate in self._link_rates.items():
-            self.network.set_capacity(link, 0.0 if still else rate / self._slow_factor)
+            self.network.set_capacity(link, 0.0 if still else rate / self.slow_factor)
 
     def _set_hung(self, hung: bool) -> None:
         self._queue.hold(hung)
+        if self._cache_syncs is not None:
+            self._cache_syncs.hold(hung)
+        if hung:
+            self._release_held()
         self._set_links()
 
 

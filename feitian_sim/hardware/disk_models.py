@@ -3,13 +3,24 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import cache
 from types import MappingProxyType
 
 from pydantic import Field, field_validator
 
 from feitian_sim.hardware.power_models import PowerLine
 from feitian_sim.kernel import SECOND, Bandwidth, Duration, Size, StrictModel
+from feitian_sim.kernel.portable_math import log, power
 from feitian_sim.kernel.units import bytes_per_s
+
+_HDD_QUEUE_GAIN, _SSD_QUEUE_GAIN = 1.82, 8.0
+#: Requests that a SATA disk can reorder (native command queuing).
+_MAX_DEPTH = 32
+
+
+@cache
+def _reordering_gain(max_gain: float, depth: int) -> float:
+    return min(max_gain, power(max_gain, log(float(depth)) / log(float(_MAX_DEPTH))))
 
 
 class DiskConfig(StrictModel):
@@ -36,8 +47,16 @@ class DiskConfig(StrictModel):
     seek: Duration = Field(
         default="12.7ms",
         validate_default=True,
-        description="Mean time to reach the data of a small read or write (on a hard disk the mean seek and half a "
-        "rotation), in time units; default 12.7ms. Source: preset hdd-2tb.",
+        description="Mean time to reach the data of a read or write at queue depth 1 (on a hard disk the mean seek and "
+        "half a rotation), in time units; default 12.7ms. Source: preset hdd-2tb.",
+    )
+    queue_gain: float | None = Field(
+        default=None,
+        ge=1,
+        le=1024,
+        description="Accesses a second with a deep queue over those at depth 1 (ratio). A hard disk reorders requests "
+        "and reaches it at depth 32; a solid-state disk serves so many in parallel; default 1.82 if half_duplex, else 8. "
+        "Source: fio on a 7,200 rpm disk, 72 and 131 IOPS (louwrentius/fio-plot); 8 channels of a SATA SSD.",
     )
     half_duplex: bool = Field(
         default=True,
@@ -47,7 +66,12 @@ class DiskConfig(StrictModel):
     cache: Size = Field(
         default="64MiB",
         validate_default=True,
-        description="Volatile write cache, lost in a crash, in size units; default 64MiB. Source: preset hdd-2tb.",
+        description="Write cache, in size units; default 64MiB. Source: preset hdd-2tb.",
+    )
+    nonvolatile_cache: bool = Field(
+        default=False,
+        description="Whether the write cache survives a crash, as a battery-backed controller's does: small writes and "
+        "syncs then take 100us, and are written back in the background (no unit); default false. Source: preset hdd-2tb.",
     )
     sync_latency: Duration = Field(
         default="4.2ms",
@@ -65,6 +89,21 @@ class DiskConfig(StrictModel):
     def head_bandwidth(self) -> int:
         """Bandwidth of the head that reads and writes share, in bits per second."""
         return max(self.read_bandwidth, self.write_bandwidth)
+
+    @property
+    def max_queue_gain(self) -> float:
+        """``queue_gain``, or its default for this kind of disk."""
+        return self.queue_gain or (_HDD_QUEUE_GAIN if self.half_duplex else _SSD_QUEUE_GAIN)
+
+    def positioning_ns(self, depth: int) -> int:
+        """The time that positioning takes from the disk for each request, with ``depth`` requests queued or in service.
+
+        On a hard disk the gain follows a power law between the measurements at depths 1 and 32.
+        """
+        if depth == 1:
+            return self.seek
+        gain = self.max_queue_gain
+        return int(self.seek / (_reordering_gain(gain, min(depth, _MAX_DEPTH)) if self.half_duplex else min(depth, gain)))
 
     def positioning_bytes(self, times: int) -> int:
         """The bytes that the head could transfer while it moves so many times; 0 for a solid-state disk."""

@@ -248,3 +248,31 @@ class MessageLost(Fact):
     """The message was lost on its way."""
 
     number: int
+
+
+@fact("hardware.disk_accessed", canonical=False, detail=True)
+class DiskAccessed(Fact):
+    """A disk has served a read or a transfer, with the figures of its model.
+
+    ``channel``: the part of the disk that serves one thing at a time. ``min_positioning_ns``: positioning at the deepest
+    queue; 0 if the access need not wait for any.
+    """
+
+    channel: str
+    is_read: bool
+    is_bulk: bool
+    size_bytes: int
+    start_ns: int
+    end_ns: int
+    min_positioning_ns: int
+    bytes_per_s: float
+
+
+@fact("hardware.link_crossed", canonical=False, detail=True)
+class LinkCrossed(Fact):
+    """A bulk transfer has delivered all its bytes over a network link whose nominal capacity is ``bytes_per_s``."""
+
+    link: str
+    size_bytes: int
+    start_ns: int
+    bytes_per_s: float

@@ -3,7 +3,8 @@
 A flow crosses links (network cards, uplinks, disks). It takes its share of them from the instant at which its first
 byte arrives: after the propagation latency of its path. SimGrid's flows do the same (Velho et al., "On the validity of
 flow-level TCP network models for grid and cloud simulations", ACM TOMACS 2013). Adding the latency at the end instead
-would cost one more event for each flow, and failures during the last byte's way would need a rule of their own.
+would cost one more event for each flow, and failures during the last byte's way would need a rule of their own. A flow
+from or to a disk also waits until that disk has reached its data (:mod:`.disk_queue`).
 
 Whenever flows begin or end, or links change, all rates are solved once for that instant. With ``network.rate_delay``
 they are solved once for all flows that begin or end within this time. Until then no flow begins to move, and the others
@@ -15,7 +16,7 @@ after ``stall_timeout``.
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from typing import Any, Protocol, get_args
 
 from feitian_sim.hardware import rates
@@ -23,7 +24,7 @@ from feitian_sim.hardware.flow_arrays import NEVER
 from feitian_sim.hardware.flow_slots import Slots
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.network_config import FatTreeNetwork, TreeNetwork
-from feitian_sim.hardware.sharing import SharedLink, SharingConfig, TrafficClass
+from feitian_sim.hardware.sharing import FULL, SharedLink, SharingConfig, TrafficClass
 from feitian_sim.kernel import LATE, Owner, Simulation, Timer
 from feitian_sim.kernel.portable_math import plain_sum
 
@@ -39,15 +40,19 @@ class Flow:
         "_engine",
         "_on_done",
         "_on_fail",
+        "holds",
         "machines",
         "number",
         "owner",
         "path",
+        "place",
+        "ready_ns",
         "shared",
         "size_bytes",
         "slot",
         "stall",
         "start_ns",
+        "traffic_class",
     )
 
     def __init__(
@@ -73,6 +78,11 @@ class Flow:
         self._on_fail = on_fail
         self.start_ns = engine.sim.now
         self.slot = -1
+        self.traffic_class: TrafficClass = "normal"
+        #: Where its read starts, if it can continue the previous request of the disk.
+        self.place: tuple[int, int] | None = None
+        #: The number of disks that it still waits for, and the earliest time of its first byte.
+        self.holds = self.ready_ns = 0
         #: The links on its path where small requests may meet it; no new path avoids them.
         self.shared: list[SharedLink] = []
         self.stall: Timer | None = None
@@ -165,6 +175,8 @@ class FlowEngine:
         self._carried: _Sums = defaultdict(lambda: [0, 0])
         #: Told of every flow at its begin and at its end, where accounts are kept.
         self.accounting: Accounting | None = None
+        #: Called for every flow that has delivered all its bytes, where invariants need that.
+        self.on_delivered: Callable[[Flow], object] | None = None
         self._slots = Slots()
         # Slots of flows whose first byte has arrived, in that order, each with its number in it.
         self._moving: dict[int, int] = {}
@@ -192,10 +204,11 @@ class FlowEngine:
         *,
         blocked: bool,
         traffic_class: TrafficClass = "normal",
+        holds: int = 0,
     ) -> Flow:
         """Start a flow; its rate is solved at the end of the instant at which its first byte arrives.
 
-        ``weight``: its share beside another flow of its class.
+        ``weight``: its share beside another flow of its class. ``holds``: it waits for so many calls of :meth:`release`.
         """
         flow = Flow(self, self._next_number, path, machines, size_bytes, owner, on_done, on_fail)
         self._next_number += 1
@@ -205,7 +218,7 @@ class FlowEngine:
         weight *= self.weights[traffic_class]
         flow.slot = self._slots.take(path, float(size_bytes), weight, cap_bytes_per_s, self.sim.now)
         self._flows[flow.slot] = flow
-        self._share(flow, traffic_class)
+        flow.traffic_class = traffic_class
         if self.accounting is not None:
             self.accounting.began(flow)
         if blocked:
@@ -213,12 +226,31 @@ class FlowEngine:
         if owner is not None:
             owner.on_death(flow.owner_died)
         way_ns = self._links.way_ns(path) + self._links.added_ns(path)
-        if way_ns:
+        if holds:
+            flow.holds, flow.ready_ns = holds, self.sim.now + way_ns
+        elif way_ns:
             self._await(flow, self.sim.now + way_ns)
         else:
-            self._line_up(flow.slot)
+            self._line_up(flow)
             self._flows_changed()
         return flow
+
+    def release(self, flow: Flow, delay_ns: int) -> None:
+        """One of the disks that a flow waits for will be ready after ``delay_ns``."""
+        flow.holds -= 1
+        flow.ready_ns = max(flow.ready_ns, self.sim.now + delay_ns)
+        if not flow.holds and flow.active:
+            self._await(flow, flow.ready_ns)
+
+    def extend(self, flow: Flow, links: tuple[int, ...]) -> None:
+        """Add links to the path of a flow that has not started to move."""
+        flow.path += links
+        self._slots.reroute(flow.slot, flow.path)
+        self.solve_all_soon()
+
+    def count_bytes(self, link_class: str, size_bytes: int) -> None:
+        """Count bytes that a class of links has carried outside any flow."""
+        self._carried[link_class][0] += size_bytes
 
     @property
     def count(self) -> int:
@@ -302,12 +334,26 @@ class FlowEngine:
         """The present rates of these flows together, and the present capacity of a link; bytes per second."""
         return plain_sum(map(self._slots.rates.__getitem__, slots)), self._links.capacity.item(link)
 
+    def last_finish_ns(self, link: int, slots: Collection[int]) -> int:
+        """When the last of a link's flows ends, if those that remain take over the rates of those that end.
+
+        Rates are solved first if flows have started or ended in this instant.
+        """
+        if (self._ended or self._begun) and not self._delay_ns:
+            self._solve()
+        finish_ns, now_ns = self._slots.finish_ns, self.sim.now
+        last_ns = int(max(map(finish_ns.__getitem__, slots)))
+        rate, capacity = self.load_of(link, slots)
+        if len(slots) == 1 or last_ns == NEVER or rate < FULL * capacity:
+            return last_ns
+        return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
+
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
         """Let flows stand still for some time; if one of them was due before the next solve, it is solved once more."""
         for slot in slots:
             self._slots.set_back(slot, duration_ns)
 
-    def _share(self, flow: Flow, traffic_class: TrafficClass) -> None:
+    def _share(self, flow: Flow) -> None:
         """Enter the flow where small requests may meet it."""
         if self._sharing is None:
             return
@@ -317,7 +363,7 @@ class FlowEngine:
                 shared = self.shared.get(link)
                 if shared is None:
                     shared = self.shared[link] = SharedLink(self, link, pieces[link], self._sharing)
-                shared.enter(flow.slot, traffic_class, flow.size_bytes, now_ns)
+                shared.enter(flow.slot, flow.traffic_class, flow.size_bytes, now_ns)
                 flow.shared.append(shared)
 
     def carried_by(self, flow: Flow) -> int:
@@ -343,16 +389,17 @@ class FlowEngine:
     def _let_in(self) -> None:
         for flow in self._coming.pop(self.sim.now):
             if flow.active:
-                self._line_up(flow.slot)
+                self._line_up(flow)
         if self._begun and self._delay_ns:
             self._flows_changed()
         elif self._begun and not self._solving:
             self._solve()
 
-    def _line_up(self, slot: int) -> None:
-        self._moving[slot] = self._turns
+    def _line_up(self, flow: Flow) -> None:
+        self._share(flow)
+        self._moving[flow.slot] = self._turns
         self._turns += 1
-        self._begun[slot] = None
+        self._begun[flow.slot] = None
 
     def _solve(self) -> None:
         self._solving = False
@@ -389,6 +436,8 @@ class FlowEngine:
             if flow.active:
                 self._slots.finish_exactly(flow.slot)
                 self.drop(flow)
+                if self.on_delivered is not None:
+                    self.on_delivered(flow)
                 flow.tell_done()
         if not self._delay_ns:
             self.solve_soon()

@@ -4,7 +4,7 @@ A message leaves through its machine's network card, which sends one after the o
 enters through the receiver's card, which takes messages one after the other in order of arrival. The sender's queue is
 represented by the time until which its card is busy. The receiver's queue is computed when the first of the arrived
 messages would be received: on an idle card that is the only event of the message, and only a message that has to wait
-costs a second one.
+costs a second one. The packets of a large message are pipelined through both cards, unless a fault affects its path.
 
 A message on its way is independent of its sender: the sender's death no longer stops it, the receiver's does. Messages
 share both cards with bulk flows as :mod:`feitian_sim.hardware.sharing` says, unless ``cluster.sharing`` is null. Where
@@ -37,6 +37,13 @@ SLOW_THREAD_NS = 2 * MILLISECOND
 #: Draws of jitter that are computed at once for a new pair of machines: a connection and a few calls need as many.
 _FIRST_JITTERS = 16
 _UNHARMED = MessageFault()
+#: The largest packet: a jumbo frame of Ethernet.
+_PACKET_BYTES = 9000
+
+
+def _overlap_ns(size_bytes: int, out_card_ns: int, in_card_ns: int) -> int:
+    """The time for which both cards work on a message at once: all but one packet, at the faster card."""
+    return min(out_card_ns, in_card_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
 
 
 class _Message:
@@ -250,6 +257,8 @@ class Messenger:
                 self._sim.call_later(there_ns - now_ns, on_loss, *args)
             return
         in_card_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
+        if size_bytes > _PACKET_BYTES:
+            there_ns -= _overlap_ns(size_bytes, out_card_ns, in_card_ns)
         if receiver is not None and receiver.flows and (sender is None or sender.is_apart(receiver)):
             there_ns += receiver.wait_ns(receiver.bulk_ns(there_ns), there_ns, in_card_ns)
         due_ns = there_ns + in_card_ns + take_ns + tail_ns
@@ -416,7 +425,8 @@ class Messenger:
         pair = self._pairs[source].get(target) or self._meet(source, target)
         if pair.is_well if pair.looked_at == self._network.changes else self._look(pair):
             out_card_ns = int(size_bytes / pair.out_bytes_per_s * SECOND)
-            return pair.way_ns + out_card_ns + int(size_bytes / pair.in_bytes_per_s * SECOND)
+            in_card_ns = int(size_bytes / pair.in_bytes_per_s * SECOND)
+            return pair.way_ns + out_card_ns + in_card_ns - _overlap_ns(size_bytes, out_card_ns, in_card_ns)
         path = self._network.topology.route(source.index, target.index)
         cards_ns = self._card_ns(path[0], size_bytes) + self._card_ns(path[-1], size_bytes)
         return pair.way_ns + self._added_ns(path, size_bytes) + cards_ns

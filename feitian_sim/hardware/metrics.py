@@ -169,13 +169,13 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "hardware.disk_read_bytes",
         "B",
-        "Bytes that bulk transfers read from disks (class disk-read in hardware.traffic) after the warm-up.",
+        "Bytes read from disks, by requests of any size (class disk-read in hardware.traffic) after the warm-up.",
         partial(carried_bytes, "disk-read"),
     ),
     Metric(
         "hardware.disk_write_bytes",
         "B",
-        "Bytes that bulk transfers wrote to disks (class disk-write in hardware.traffic) after the warm-up.",
+        "Bytes written to disks, by requests of any size (class disk-write in hardware.traffic) after the warm-up.",
         partial(carried_bytes, "disk-write"),
     ),
     Metric(

@@ -9,20 +9,24 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.hardware.accounts import FlowAccounting, MeasuredMessenger
 from feitian_sim.hardware.config import ClusterConfig
-from feitian_sim.hardware.facts import SwitchLost, SwitchRestored
+from feitian_sim.hardware.facts import DiskAccessed, LinkCrossed, SwitchLost, SwitchRestored
 from feitian_sim.hardware.flows import Carried, FlowEngine
 from feitian_sim.hardware.flows import Flow as Flow
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.message_faults import MessageInjector
 from feitian_sim.hardware.messages import Messenger
-from feitian_sim.hardware.sharing import SharedLink, TrafficClass
+from feitian_sim.hardware.sharing import DISK_PIECE_BYTES, SharedLink, TrafficClass
 from feitian_sim.hardware.topology import CORE, NIC, RACK, Station, Topology
 from feitian_sim.kernel import Owner, SimulatedError, Simulation
 from feitian_sim.kernel.units import bytes_per_s
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware.disk import Disk
+    from feitian_sim.hardware.disk_queue import Place
 
 #: The link classes whose traffic is counted: bytes that crossed a link of the class, each direction by itself.
 TRAFFIC_CLASSES = ("nic", "rack", "core", "disk-read", "disk-write")
@@ -70,6 +74,19 @@ class Network:
         self._changed = changed
         self._flows = FlowEngine(sim, self.links, config.network, config.sharing)
         self.sharing = config.sharing
+        #: Weight of a transfer by its class.
+        self.weights = self._flows.weights
+        #: The links that small requests share with bulk transfers, each from its first transfer on.
+        self.shared: Mapping[int, SharedLink] = self._flows.shared
+        #: The disk of each read link and write link.
+        self.disks: dict[int, Disk] = {}
+        #: The largest transfer that a disk serves as one request.
+        self.disk_piece_bytes = config.sharing.disk_piece if config.sharing else DISK_PIECE_BYTES
+        #: The owner of the disks' work for transfers, which belongs to no process of the disk's machine.
+        self.disk_owner = sim.owner("hardware.disks")
+        #: Whether accesses of disks and links are published for the invariants on physical bounds.
+        self.is_traced = sim.facts.wants(DiskAccessed) or sim.facts.wants(LinkCrossed)
+        self._flows.on_delivered = self._trace if self.is_traced else None
         self.messenger = MeasuredMessenger(self) if measured else Messenger(self)
         self._explicit_until_ns = math.inf
         self._flows.accounting = FlowAccounting() if measured else None
@@ -111,6 +128,7 @@ class Network:
         via: Sequence[Station] = (),
         disks_read: Sequence[int] = (),
         disks_write: Sequence[int] = (),
+        place: Place | None = None,
         cap_bps: int | None = None,
         weight: float = 1.0,
         traffic_class: TrafficClass = "normal",
@@ -121,19 +139,35 @@ class Network:
         """Transfer bytes from source over ``via`` to target, at one rate all along, and through the disk links given.
 
         The first byte arrives after the latency of the whole path, as a message does without its jitter; within a
-        machine there is none. ``weight``: its share beside another transfer of its class. It ends with
+        machine there is none. Meanwhile each disk positions (:mod:`.disk_queue`); ``place`` says where the read starts,
+        so that it can continue the previous one. ``weight``: its share beside another transfer of its class. It ends with
         ``on_done(flow)`` or ``on_fail(flow, reason)``; when the owner dies, with neither.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
         assert cap_bps is None or cap_bps > 0, cap_bps
         stops = (source, *via, target)
-        path = (*self._way(stops, self._flows.count), *disks_read, *disks_write)
         cap = bytes_per_s(cap_bps) if cap_bps is not None else float("inf")
+        links = [*disks_read, *disks_write]
+        # A disk that does not serve its queue is only a link without capacity, on which the transfer stalls.
+        served = [(disk, link) for link in links if (disk := self.disks.get(link)) and disk.is_serving and size_bytes]
+        if size_bytes <= self.disk_piece_bytes:
+            for disk, link in served:
+                # The request's time in the queue includes its bytes.
+                cap = min(cap, disk.bytes_per_s(link))
+                for own in disk.links_with(link):
+                    links.remove(own)
+        path = (*self._way(stops, self._flows.count), *links)
         blocked = not self._all_connected(stops)
-        return self._flows.begin(
-            path, stops, size_bytes, cap, weight, owner, on_done, on_fail, blocked=blocked, traffic_class=traffic_class
-        )
+        flow = self._flows.begin(
+            path, stops, size_bytes, cap, weight, owner, on_done, on_fail,
+            blocked=blocked, traffic_class=traffic_class, holds=len(served),
+        )  # fmt: skip
+        flow.place = place
+        if flow.active:
+            for disk, link in served:
+                disk.serve(flow, link)
+        return flow
 
     def transfer_over(
         self,
@@ -164,10 +198,25 @@ class Network:
         self.links.set_nominal(link, capacity_bytes_per_s)
         self._flows.solve_all_soon()
 
-    @property
-    def shared(self) -> Mapping[int, SharedLink]:
-        """The links that small requests share with bulk transfers, each from its first transfer on."""
-        return self._flows.shared
+    def release(self, flow: Flow, delay_ns: int, links: tuple[int, ...] = ()) -> None:
+        """A disk will be ready for a transfer after ``delay_ns``; ``links`` are added to the transfer's path."""
+        if links and flow.active:
+            self._flows.extend(flow, links)
+        self._flows.release(flow, delay_ns)
+
+    def count_bytes(self, link_class: str, size_bytes: int) -> None:
+        """Count the bytes of a small request of a disk in the traffic of its class of links."""
+        self._flows.count_bytes(link_class, size_bytes)
+
+    def _trace(self, flow: Flow) -> None:
+        links = self.links
+        for link in flow.path:
+            if link in self.disks:
+                self.disks[link].trace(link, flow.size_bytes, flow.start_ns, is_bulk=True, seeks=flow.place is None)
+            elif links.classes[link] in (NIC, RACK, CORE):
+                self.sim.emit(
+                    LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))
+                )
 
     def distance(self, one: Station, other: Station) -> int:
         """0 within a machine, 1 within a rack, 2 between racks."""
@@ -226,12 +275,12 @@ class Network:
         return self.messenger.latency_ns(source, target, size_bytes)
 
     def carried(self) -> dict[str, Carried]:
-        """Bytes that bulk flows have carried so far by class of link, and their energy; reading changes nothing."""
+        """Bytes that flows and disks have carried so far by class of link, and the flows' energy; changes nothing."""
         carried = self._flows.carried()
         return {link_class: carried.get(link_class, (0, 0)) for link_class in TRAFFIC_CLASSES}
 
     def traffic(self) -> dict[str, int]:
-        """Bytes that bulk flows have carried over each class of link so far; reading changes nothing."""
+        """Bytes that flows and disks have carried over each class of link so far; reading changes nothing."""
         return {link_class: carried for link_class, (carried, _) in self.carried().items()}
 
     def link_rates(self) -> dict[int, float]:

@@ -21,11 +21,13 @@ Service = int | Callable[[], int]
 class Job:
     """Job in a queue."""
 
-    __slots__ = ("account", "args", "at_once", "callback", "dropped", "has_begun", "owner", "service", "since_ns")
+    __slots__ = ("account", "args", "at_once", "callback", "dropped", "has_begun", "owner", "rank", "service", "since_ns")
     #: The account of its process, set where accounts are kept.
     account: Any
     #: When it began to wait, set when it has to.
     since_ns: int
+    #: Its place among waiting jobs, set by a queue that orders them.
+    rank: float
 
     def __init__(self, service: Service, owner: Owner, callback: Callable[..., object], args: tuple[Any, ...]) -> None:
         self.service = service

@@ -1,27 +1,29 @@
 """Sharing of a disk or a network card between small requests and bulk transfers, in classes with weights.
 
-Small requests are the small reads, writes and syncs of a disk, and the messages of a card. A bulk transfer is served in
-pieces, and nothing interrupts a piece. The rule is a deficit round robin (Shreedhar and Varghese, SIGCOMM 1995) in which
-small requests go first:
+Small requests are the requests in a disk's queue (:mod:`.disk_queue`), and the messages of a card. A bulk transfer is
+served in pieces, and nothing interrupts a piece. The rule is a deficit round robin (Shreedhar and Varghese, SIGCOMM 1995)
+in which small requests go first:
 
 - A small request waits for the piece that is being served, and for no other, while small requests take no more than
   their share. The time that they take is owed to the bulk transfers, in proportion to the weights.
 - When a whole piece is owed, it is served before the next small request. So on a disk that all want, each gets its
   weight / (sum of the weights).
-- All small requests together have the weight of the class ``online``, and all bulk transfers of a class have the weight
-  of that class. So users do not wait longer because a job has more transfers under way.
+- A small request has the weight of its class (messages and syncs: ``online``), and all bulk transfers of a class together
+  have the weight of that class. So users do not wait longer because a job has more transfers in flight.
+- After small requests have interrupted the bulk transfers of a hard disk, the head must return to their data: the next
+  piece takes one positioning longer.
 - Bulk transfers share what is left among themselves: each has the weight of its class, as each process has that of its IO
   priority in Linux.
 - Without classes all weights are equal and there is one queue, first come, first served: on a full disk a small request
   waits for a piece of every bulk transfer.
 
 The pieces are computed, never simulated: a bulk transfer stays one flow (:mod:`.flows`). Its pieces follow each other at
-the distance that its rate gives them. The bulk transfers stand still for the time that small requests take, counted in
-whole pieces. Where they do not use all of a disk or card, its free time is used up first.
+the distance that its rate gives them. The bulk transfers stand still for the time that small requests take, on a card
+counted in whole pieces. Where they do not use all of a disk or card, its free time is used up first.
 
 Approximations: while a transfer stands still, no other gets what it leaves free on other links. A change of rates moves
 the borders of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths share
-a link, all count with their mean length, weighted by rate. The way of a disk's head back to the data of a bulk transfer takes no time.
+a link, all count with their mean length, weighted by rate.
 """
 
 from __future__ import annotations
@@ -30,6 +32,7 @@ from typing import TYPE_CHECKING, Literal
 
 from pydantic import Field
 
+from feitian_sim.hardware.flow_arrays import NEVER
 from feitian_sim.kernel import SECOND, Size, StrictModel
 from feitian_sim.kernel.portable_math import plain_sum
 
@@ -39,7 +42,12 @@ if TYPE_CHECKING:
 #: Class of a transfer: users wait for it; it is ordinary work; it can wait (repairs, moves).
 TrafficClass = Literal["online", "normal", "background"]
 #: A link counts as full from this use on: rates are rounded.
-_FULL = 0.999
+FULL = 0.999
+#: The default of ``disk_piece``, which also divides small requests from bulk transfers where nothing is shared.
+DISK_PIECE_BYTES = 1280 << 10
+#: Free time of a link that transfers below its capacity can make up for later, in pieces: their buffers.
+_SPARE_PIECES = 10
+_NEVER_NS = -(1 << 62)
 
 
 class SharingConfig(StrictModel):
@@ -54,7 +62,7 @@ class SharingConfig(StrictModel):
         default=8.0,
         gt=0,
         le=1000,
-        description="Weight of a transfer of the class online, and of all small reads, writes, syncs and messages "
+        description="Weight of a transfer of the class online, and of all writes to journals, syncs and messages "
         "together (ratio); default 8. Source: Linux, BFQ: 80 for the highest best-effort IO priority.",
     )
     normal: float = Field(
@@ -75,8 +83,8 @@ class SharingConfig(StrictModel):
         default="1280KiB",
         validate_default=True,
         gt=0,
-        description="Bytes of a bulk transfer that a disk serves without interruption, in size units; default 1280KiB. "
-        "Source: Linux 4.3 to 6.17, max_sectors_kb.",
+        description="Bytes of a bulk transfer that a disk serves without interruption, in size units; a transfer up to "
+        "this size is one request in the disk's queue; default 1280KiB. Source: Linux 4.3 to 6.17, max_sectors_kb.",
     )
     card_piece: Size = Field(
         default="64KiB",
@@ -95,9 +103,9 @@ class SharedLink:
     """A disk's or a card's link that small requests share with bulk transfers."""
 
     __slots__ = (
-        "_anchor_ns", "_engine", "_has_classes", "_last_ns", "_link", "_online", "_only_class", "_owed_ns",
-        "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_short", "_since_ns", "_solves", "_taken_ns", "_until_ns",
-        "_use", "flows",
+        "_engine", "_has_classes", "_last_ns", "_left_before_ns", "_left_ns", "_link", "_online", "_only_class",
+        "_owed_ns", "_owed_ratio", "_piece_bytes", "_piece_ns", "_served_ns", "_short", "_since_ns", "_solves",
+        "_spare_ns", "_taken_ns", "_until_ns", "_use", "first_piece_ns", "flows", "resumed_ns",
     )  # fmt: skip
 
     def __init__(self, engine: FlowEngine, link: int, piece_bytes: int, config: SharingConfig) -> None:
@@ -123,13 +131,22 @@ class SharedLink:
         self._owed_ns = 0.0
         # Time that was not yet taken from the flows, and since when it was counted.
         self._taken_ns = self._since_ns = 0
-        # When the first piece began, by :meth:`bulk_ns`.
-        self._anchor_ns = 0
+        # Free time of the link that small requests have not used.
+        self._spare_ns = 0.0
+        #: When the first piece began, by :meth:`bulk_ns`.
+        self.first_piece_ns = 0
+        # When a disk's head last left the data of the bulk transfers, by the same clock. That clock is set back by the
+        # time of the head's return, so it reaches this value again when the next piece begins.
+        self._left_ns = self._left_before_ns = _NEVER_NS
+        #: The positioning that the last small request has caused the bulk transfers.
+        self.resumed_ns = 0
 
     def enter(self, slot: int, traffic_class: TrafficClass, size_bytes: int, now_ns: int) -> None:
         """Add a bulk transfer that has begun; the first one begins with a piece."""
         if not self.flows:
-            self._anchor_ns = self.bulk_ns(now_ns)
+            self._left_ns = self._left_before_ns = _NEVER_NS
+            self._spare_ns = 0.0
+            self.first_piece_ns = self.bulk_ns(now_ns)
             self._since_ns = now_ns
             self._only_class = traffic_class
         elif traffic_class != self._only_class:
@@ -146,42 +163,67 @@ class SharedLink:
     def bulk_ns(self, at_ns: int) -> int:
         """Time that was left to bulk transfers until then; small requests pass it to :meth:`wait_ns`."""
         if self._until_ns <= at_ns:
-            return at_ns - self._served_ns
-        return at_ns - self._served_ns + min(self._until_ns - at_ns, self._last_ns)
+            bulk_ns = at_ns - self._served_ns
+            # While the head returns, the next piece has started.
+            return bulk_ns if bulk_ns > self._left_ns else self._left_ns + (at_ns > self._until_ns)
+        bulk_ns = at_ns - self._served_ns + self.resumed_ns
+        if self._until_ns - at_ns > self._last_ns:
+            # The last small request still waits for a piece.
+            return max(bulk_ns + self._last_ns, self._left_before_ns + 1)
+        return max(bulk_ns + self._until_ns - at_ns, self._left_ns)
 
-    def wait_ns(self, bulk_ns: int, begin_ns: int, service_ns: int) -> int:
+    def end_ns(self) -> int:
+        """When the last of the bulk transfers ends, if nothing changes."""
+        return self._engine.last_finish_ns(self._link, self.flows)
+
+    def wait_ns(
+        self, bulk_ns: int, begin_ns: int, service_ns: int, resume_ns: int = 0, weight: float = 1.0, end_ns: int = NEVER
+    ) -> int:
         """The time for which a small request waits for pieces when its turn has come, at ``begin_ns``.
 
-        ``bulk_ns``: :meth:`bulk_ns` at its arrival. ``service_ns``: how long it will be served.
+        ``bulk_ns``: :meth:`bulk_ns` at its arrival. ``service_ns``: how long it will be served. ``resume_ns``: the time
+        that bulk transfers need to resume if it interrupts them. ``weight``: that of its class over that of ``online``.
+        ``end_ns``: :meth:`end_ns`, beyond which it does not wait.
         """
         if self._solves != self._engine.solves:
             self._look()
-        use, piece_ns = self._use, self._piece_ns
+        use, piece_ns, left_ns = self._use, self._piece_ns, self._left_ns
+        self.resumed_ns = 0
         if not use:
             return 0
-        if use >= _FULL and not self._has_classes:
-            ahead_ns = len(self.flows) * piece_ns - (bulk_ns - self._anchor_ns) % piece_ns
+        period_ns = piece_ns if use >= FULL else int(piece_ns / use)
+        phase_ns = (bulk_ns - self.first_piece_ns) % period_ns
+        if use >= FULL and not self._has_classes:
+            due_ns = bulk_ns + len(self.flows) * piece_ns - phase_ns
         else:
-            phase_ns = (bulk_ns - self._anchor_ns) % int(piece_ns / use)
-            ahead_ns = piece_ns - phase_ns if 0 < phase_ns < piece_ns else 0
-        wait_ns = bulk_ns + ahead_ns - (begin_ns - self._served_ns)
-        if wait_ns < 0:
-            wait_ns = 0
+            due_ns = bulk_ns + piece_ns - phase_ns if 0 < phase_ns < piece_ns else bulk_ns
+        clock_ns = begin_ns - self._served_ns
+        wait_ns = due_ns - clock_ns if due_ns > clock_ns and due_ns > left_ns + 1 else 0
         if self._has_classes:
             idle_ns = begin_ns - self._until_ns if begin_ns > self._until_ns else 0
             owed_ns = self._owed_ns - idle_ns - wait_ns
             if owed_ns < 0.0:
                 owed_ns = 0.0
             elif owed_ns >= piece_ns:
-                pieces_ns = int(owed_ns / piece_ns) * piece_ns
-                wait_ns += pieces_ns
-                owed_ns -= pieces_ns
-            self._owed_ns = owed_ns + service_ns * self._owed_ratio
-        self._served_ns += service_ns
+                return_ns = max(0, left_ns - clock_ns - wait_ns)
+                if owed_ns >= return_ns + piece_ns:
+                    turn_ns = return_ns + int((owed_ns - return_ns) / piece_ns) * piece_ns
+                    wait_ns += turn_ns
+                    owed_ns -= turn_ns
+            self._owed_ns = owed_ns + service_ns * self._owed_ratio / weight
+        if begin_ns + wait_ns >= end_ns:
+            self._owed_ns = 0.0
+            return max(0, end_ns - begin_ns)
+        self._left_before_ns = left_ns
+        if resume_ns and clock_ns + wait_ns > left_ns + (self.first_piece_ns - left_ns) % period_ns:
+            # A piece has been served since the head last left.
+            self._left_ns, self.resumed_ns = clock_ns + wait_ns, resume_ns
+        self._served_ns += service_ns + self.resumed_ns
         self._last_ns = service_ns
         self._until_ns = begin_ns + wait_ns + service_ns
-        self._taken_ns += service_ns
-        if self._taken_ns >= piece_ns:
+        self._taken_ns += service_ns + self.resumed_ns
+        # Messages are too many to be charged one by one.
+        if self._taken_ns >= piece_ns or end_ns != NEVER:
             self._take()
         return wait_ns
 
@@ -206,7 +248,7 @@ class SharedLink:
                 share = engine.weights[self._only_class] / self._online
             else:
                 share = plain_sum(map(engine.weights.__getitem__, dict.fromkeys(self.flows.values()))) / self._online
-            self._owed_ratio = share if use >= _FULL else min(share, use / (1.0 - use))
+            self._owed_ratio = share if use >= FULL else min(share, use / (1.0 - use))
             piece_bytes: float = self._piece_bytes
             for slot, size_bytes in self._short.items():
                 piece_bytes -= (self._piece_bytes - size_bytes) * (engine.rate_of(slot) / rate)
@@ -214,7 +256,11 @@ class SharedLink:
 
     def _take(self) -> None:
         """Let the bulk transfers stand still for what small requests took beyond the link's free time."""
-        free_ns = (1.0 - self._use) * (self._until_ns - self._since_ns) if self._use < _FULL else 0.0
-        if self._taken_ns > free_ns:
-            self._engine.set_back(self.flows, int(self._taken_ns - free_ns))
+        use, excess_ns = self._use, float(self._taken_ns)
+        if use < FULL:
+            excess_ns -= self._spare_ns + (1.0 - use) * (self._until_ns - self._since_ns)
+        if excess_ns > 0.0:
+            # Transfers that use a share of the link need that much longer for the same time of it.
+            self._engine.set_back(self.flows, min(self._taken_ns, int(excess_ns / use)))
+        self._spare_ns = min(max(0.0, -excess_ns), _SPARE_PIECES * self._piece_ns)
         self._taken_ns, self._since_ns = 0, self._until_ns

@@ -199,6 +199,14 @@ class ReportMade(Fact):
     chunks: str
 
 
+@fact("pangu.read_without_disk", canonical=False, detail=True)
+class ReadWithoutDisk(Fact):
+    """A chunk server serves bytes that need no disk: they are in its journal's tail in memory, or were never written."""
+
+    server: str
+    size_bytes: int
+
+
 @fact("pangu.replica_served", canonical=False, detail=True)
 class ReplicaServed(Fact):
     """A chunk server hands out bytes that it has read at ``read_ns``, to a client or to another server.

@@ -22,6 +22,7 @@ PLAIN = DiskConfig(
     read_bandwidth="100MB/s",
     write_bandwidth="50MB/s",
     seek="8ms",
+    queue_gain=1,
     half_duplex=True,
     cache="4MB",
     sync_latency="2ms",

@@ -10,7 +10,8 @@ from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.units import MB
 from tests.hardware.transfers import AT_ONCE
 
-HARD = DiskConfig(read_bandwidth="100MB/s", write_bandwidth="100MB/s", half_duplex=True)
+#: Without positioning, which ``test_disk_cost.py`` covers.
+HARD = DiskConfig(read_bandwidth="100MB/s", write_bandwidth="100MB/s", seek="0s", half_duplex=True)
 SOLID = HARD.model_copy(update={"half_duplex": False})
 
 
@@ -54,21 +55,22 @@ def test_reading_and_writing_share_the_head_of_a_hard_disk(sim: Simulation, conf
     transfers.start("read", read=disk)
     transfers.start("write", write=disk)
     sim.run()
-    assert transfers.ends["read"] == (pytest.approx(seconds), "done")
+    # The first transfer has the disk to itself for one piece.
+    assert transfers.ends["read"] == (pytest.approx(seconds, abs=0.014), "done")
     assert transfers.ends["write"] == (pytest.approx(seconds), "done")
 
 
-@pytest.mark.parametrize(("config", "seconds"), [(HARD, 1.5), (SOLID, 1.0)])
+@pytest.mark.parametrize(("config", "seconds"), [(HARD, 1.51), (SOLID, 1.01)])
 def test_moves_of_the_head_take_time_from_bulk_transfers(sim: Simulation, config: DiskConfig, seconds: float) -> None:
-    """50 moves of 10 ms beside a second of reading; a solid-state disk has no head."""
+    """50 moves of 10 ms beside a second of reading, which positions once; a solid-state disk has no head."""
     datacenter = datacenter_of(sim, config.model_copy(update={"seek": SECOND // 100}))
     disk = datacenter.disk("r0/m0/d0")
     transfers = Transfers(sim, datacenter)
     transfers.start("read", read=disk)
     disk.position(50, transfers.owner, lambda: transfers.note("moves", "done"), lambda why: transfers.note("moves", why))
     sim.run()
-    assert transfers.ends["read"] == (pytest.approx(seconds), "done")
-    assert transfers.ends["moves"] == (pytest.approx(1.0 if config.half_duplex else 0.0), "done")
+    assert transfers.ends["read"] == (pytest.approx(seconds, abs=0.011), "done")
+    assert transfers.ends["moves"] == (pytest.approx(1.0 if config.half_duplex else 0.0, abs=0.011), "done")
 
 
 def test_a_disk_that_slows_down_slows_what_is_under_way(sim: Simulation) -> None:

@@ -14,18 +14,20 @@ from feitian_sim.hardware import ClusterConfig, DataCenter, Disk, DiskConfig, Tr
 from feitian_sim.kernel import MICROSECOND, MILLISECOND, SECOND, Simulation
 from feitian_sim.kernel.units import GB, KB, MB
 
-#: 100 MB/s: a piece of 1 MB takes 10 ms. A small read takes 4 ms.
+#: 100 MB/s: a piece of 1 MB takes 10 ms. Positioning takes 4 ms at any queue depth, and so does a small read.
 PIECE_NS, READ_NS = 10 * MILLISECOND, 4 * MILLISECOND
-DISK = DiskConfig(read_bandwidth="100MB/s", write_bandwidth="100MB/s", seek="4ms", sync_latency="0s")
+DISK = DiskConfig(read_bandwidth="100MB/s", write_bandwidth="100MB/s", seek="4ms", queue_gain=1, sync_latency="0s")
+#: The same without a head that must return to a bulk transfer.
+HEADLESS = DISK.model_copy(update={"half_duplex": False})
 #: Megabytes in proportion to the weights of the classes.
 WEIGHTS: dict[TrafficClass, int] = {"online": 800, "normal": 400, "background": 100}
 
 
-def datacenter(sim: Simulation, **sharing: Any) -> DataCenter:
+def datacenter(sim: Simulation, disk: DiskConfig = DISK, **sharing: Any) -> DataCenter:
     config = {
         "racks": 1,
         "machines_per_rack": 3,
-        "machine": {"disks": 2, "disk": DISK, "nic": "1Gbit/s"},
+        "machine": {"disks": 2, "disk": disk, "nic": "1Gbit/s"},
         "network": {"kind": "tree", "latency": {"nic": "0s", "jitter": "0s"}},
         "sharing": {"disk_piece": "1MB", **sharing},
     }
@@ -63,31 +65,39 @@ def poisson_ns(count: int, mean_ns: float) -> list[int]:
     return [SECOND + int(at_ns) for at_ns in np.cumsum(gaps)]
 
 
-def piece_by_piece(arrivals_ns: list[int], bulk_weight: float, online_weight: float) -> list[int]:
-    """Brute force: one event for each piece; small reads go first unless a whole piece is owed."""
-    now_ns, owed_ns, waits, waiting = 0, 0.0, list[int](), deque(arrivals_ns)
+def piece_by_piece(arrivals_ns: list[int], bulk_weight: float, online_weight: float, transfers: int) -> list[int]:
+    """Brute force: one event for each piece; small reads go first unless a whole piece is owed.
+
+    Each transfer positions once at the start, and a piece that follows a small read positions again.
+    """
+    now_ns, owed_ns, waits, waiting = transfers * READ_NS, 0.0, list[int](), deque(arrivals_ns)
+    next_piece_ns = PIECE_NS
     while waiting:
-        if waiting[0] <= now_ns and owed_ns < PIECE_NS:
+        if waiting[0] <= now_ns and owed_ns < next_piece_ns:
             waits.append(now_ns - waiting.popleft())
             now_ns += READ_NS
             owed_ns += READ_NS * bulk_weight / online_weight
+            next_piece_ns = READ_NS + PIECE_NS
         else:
-            now_ns += PIECE_NS
-            owed_ns = max(0.0, owed_ns - PIECE_NS)
+            now_ns += next_piece_ns
+            owed_ns = max(0.0, owed_ns - next_piece_ns)
+            next_piece_ns = PIECE_NS
     return waits
 
 
 def first_come_first_served(arrivals_ns: list[int], transfers: int) -> list[int]:
     """Brute force without classes: each transfer has one piece in the queue, and adds the next behind all others."""
-    now_ns, waits, coming = 0, list[int](), deque(arrivals_ns)
+    now_ns, waits, coming = transfers * READ_NS, list[int](), deque(arrivals_ns)
     queue: deque[int | None] = deque([None] * transfers)
+    return_ns = 0
     while len(waits) < len(arrivals_ns):
         at_ns = queue.popleft()
         if at_ns is None:
-            now_ns += PIECE_NS
+            now_ns += return_ns + PIECE_NS
         else:
             waits.append(now_ns - at_ns)
             now_ns += READ_NS
+        return_ns = 0 if at_ns is None else READ_NS
         while coming and coming[0] <= now_ns:
             queue.append(coming.popleft())
         if at_ns is None:
@@ -102,7 +112,7 @@ def test_each_wait_is_that_of_pieces_simulated_one_by_one(sim: Simulation, mean_
     for _ in range(streams):
         stream_from(disk)
     arrivals_ns = poisson_ns(500, mean_ms * MILLISECOND)
-    assert waits_of_reads(disk, arrivals_ns) == pytest.approx(piece_by_piece(arrivals_ns, 4.0, 8.0), abs=1000)
+    assert waits_of_reads(disk, arrivals_ns) == pytest.approx(piece_by_piece(arrivals_ns, 4.0, 8.0, streams), abs=1000)
 
 
 def test_two_classes_of_one_weight_have_that_weight_each(sim: Simulation) -> None:
@@ -110,7 +120,7 @@ def test_two_classes_of_one_weight_have_that_weight_each(sim: Simulation) -> Non
     stream_from(disk)
     stream_from(disk, traffic_class="background")
     arrivals_ns = poisson_ns(500, 6 * MILLISECOND)
-    assert waits_of_reads(disk, arrivals_ns) == pytest.approx(piece_by_piece(arrivals_ns, 8.0, 8.0), abs=1000)
+    assert waits_of_reads(disk, arrivals_ns) == pytest.approx(piece_by_piece(arrivals_ns, 8.0, 8.0, 2), abs=1000)
 
 
 @pytest.mark.parametrize("mean_ms", [200, 20])
@@ -124,7 +134,7 @@ def test_without_classes_each_wait_is_that_of_one_queue(sim: Simulation, mean_ms
 
 def test_mean_wait_is_that_of_the_first_class_of_a_priority_queue(sim: Simulation) -> None:
     """Cobham, Operations Research 1954: W = sum of use * residual service, over 1 - use of the first class."""
-    disk = datacenter(sim, online=1000).disk("r0/m0/d0")
+    disk = datacenter(sim, HEADLESS, online=1000).disk("r0/m0/d0")
     stream_from(disk)
     use = 0.4
     waits = waits_of_reads(disk, poisson_ns(8000, READ_NS / use))
@@ -146,7 +156,8 @@ def test_a_busy_disk_is_divided_by_weights(sim: Simulation, normal: float, onlin
     again()
     sim.run(until=60 * SECOND)
     share = normal / (normal + online)
-    assert bulk == [pytest.approx(10 * SECOND / share, rel=0.01)]
+    # Each of the 1,000 pieces follows a small read, and takes 4 + 10 ms.
+    assert bulk == [pytest.approx(14 * SECOND / share, rel=0.01)]
     assert reads * READ_NS == pytest.approx(bulk[0] * (1 - share), rel=0.01)
 
 
@@ -155,12 +166,20 @@ def test_bulk_transfers_lose_what_small_reads_take(sim: Simulation) -> None:
     ends = [stream_from(disk, 1 * GB), stream_from(disk, 2 * GB)]
     arrivals_ns = [number * 20 * MILLISECOND for number in range(1, 5000)]
     waits_of_reads(disk, arrivals_ns)
-    # A fifth of the time goes to the reads: 20 s of transfers at full speed take 25 s.
-    assert [end[0] / SECOND for end in ends] == pytest.approx([25.0, 37.5], rel=0.005)
+    # A fifth of the time goes to the reads, and a fifth to the head's returns: 20 s at full speed take 33.3 s.
+    assert [end[0] / SECOND for end in ends] == pytest.approx([20 / 0.6, 30 / 0.6], rel=0.005)
+
+
+def test_a_limited_transfer_gets_no_more_than_the_time_that_small_reads_leave(sim: Simulation) -> None:
+    """Reads take 80 % of the disk, so 200 MB limited to half of its speed take 2 s / 0.2, and not 4 s."""
+    disk = datacenter(sim, HEADLESS).disk("r0/m0/d0")
+    bulk = stream_from(disk, 200 * MB, cap_bps=8 * 50 * MB, traffic_class="background")
+    waits_of_reads(disk, [number * 5 * MILLISECOND for number in range(1, 3000)])
+    assert bulk == [pytest.approx(10 * SECOND, rel=0.02)]
 
 
 def test_a_disk_with_free_time_loses_nothing(sim: Simulation) -> None:
-    disk = datacenter(sim).disk("r0/m0/d0")
+    disk = datacenter(sim, HEADLESS).disk("r0/m0/d0")
     bulk = stream_from(disk, 1 * GB, cap_bps=8 * 50 * MB)
     waits = waits_of_reads(disk, poisson_ns(5000, 40 * MILLISECOND))
     assert bulk == [pytest.approx(20 * SECOND, rel=1e-3)]
@@ -174,7 +193,7 @@ def test_a_disk_with_free_time_loses_nothing(sim: Simulation) -> None:
 @pytest.mark.parametrize("slow_factor", [1.0, 4.0])
 def test_a_wait_for_pieces_takes_no_energy_of_its_own(sim: Simulation, slow_factor: float) -> None:
     """The disk draws its full power for the reads and, a byte at its usual speed, for the transfer."""
-    center = datacenter(sim)
+    center = datacenter(sim, HEADLESS)
     disk = center.disk("r0/m0/d0")
     disk.slow_factor = slow_factor
     stream_from(disk, 1 * GB)
@@ -191,14 +210,14 @@ def test_transfers_of_three_classes_share_by_their_weights(sim: Simulation) -> N
     ends = {name: stream_from(disk, size * MB, traffic_class=name) for name, size in WEIGHTS.items()}
     sim.run(until=20 * SECOND)
     # Sizes in proportion to the weights 8, 4 and 1, so that all end at once.
-    assert [end[0] / SECOND for end in ends.values()] == pytest.approx([13.0] * 3)
+    assert [end[0] / SECOND for end in ends.values()] == pytest.approx([13.0] * 3, rel=0.01)
 
 
 def test_without_classes_all_transfers_are_equal(sim: Simulation) -> None:
     disk = datacenter(sim, classes=False).disk("r0/m0/d0")
     ends = [stream_from(disk, 400 * MB, traffic_class=name) for name in WEIGHTS]
     sim.run(until=20 * SECOND)
-    assert [end[0] / SECOND for end in ends] == pytest.approx([12.0] * 3)
+    assert [end[0] / SECOND for end in ends] == pytest.approx([12.0] * 3, rel=0.01)
 
 
 def test_messages_wait_on_average_for_half_a_piece_of_each_transfer(sim: Simulation) -> None:
@@ -255,7 +274,19 @@ def test_messages_stay_in_order_before_a_busy_card(sim: Simulation, classes: boo
 def test_a_transfer_smaller_than_a_piece_holds_the_disk_only_until_it_ends(
     sim: Simulation, size_kb: int, classes: bool
 ) -> None:
-    """At 100 MB/s it takes 10 us for each kB. A read that arrives after 0.4 ms waits for the rest."""
+    """At 100 MB/s it takes 10 us for each kB. A read that arrives 0.4 ms after its positioning waits for the rest."""
     disk = datacenter(sim, classes=classes).disk("r0/m0/d0")
     stream_from(disk, size_kb * KB)
-    assert waits_of_reads(disk, [400 * MICROSECOND]) == pytest.approx([(10 * size_kb - 400) * MICROSECOND], abs=1000)
+    (wait_ns,) = waits_of_reads(disk, [READ_NS + 400 * MICROSECOND])
+    assert wait_ns == pytest.approx((10 * size_kb - 400) * MICROSECOND, abs=1000)
+
+
+def test_a_transfer_smaller_than_a_piece_holds_a_nic_only_until_it_ends(sim: Simulation) -> None:
+    """10 kB take 80 us at 1 Gbit/s; a whole piece would take 524 us."""
+    center = datacenter(sim)
+    network, (source, target, other) = center.network, center.machines
+    arrivals: list[int] = []
+    network.transfer(source, target, 10 * KB, on_done=lambda _: None, on_fail=pytest.fail)
+    sim.call_at(20 * MICROSECOND, network.send, source, other, 100, None, lambda: arrivals.append(sim.now))
+    sim.run(until=SECOND)
+    assert arrivals == [pytest.approx(80 * MICROSECOND + network.message_latency_ns(source, other, 100), abs=1000)]

@@ -6,6 +6,7 @@ import numpy as np
 import pytest
 from cell_bench import CellBench
 
+from feitian_sim.hardware import DiskConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.chunkserver.repair_batch_runner import bundle_rate_bps
 from feitian_sim.pangu.config import RepairConfig
@@ -25,9 +26,12 @@ def repaired(bundle: str, **more) -> tuple[CellBench, float]:
 def test_a_bundle_moves_as_fast_as_its_slots_would():
     config = RepairConfig.model_validate({"rate": "10MB/s", "dispatch_cost": "2s"})
     lengths = np.full(50, 64_000_000, dtype=np.int64)
-    # A clone takes 6.4 s and 2 s; four at once.
-    assert bundle_rate_bps(config, 4, lengths) == pytest.approx(4 * 64_000_000 * 8 / 8.4, rel=1e-6)
-    assert bundle_rate_bps(config, 2.5, lengths) == pytest.approx(2.5 * 64_000_000 * 8 / 8.4, rel=1e-6)
+    # A clone takes 6.4 s, 2 s and 0.1 s of positioning; four at once. A disk of 5 MB/s needs 12.8 s.
+    disk = DiskConfig(seek="100ms")
+    assert bundle_rate_bps(config, 4, lengths, disk) == pytest.approx(4 * 64_000_000 * 8 / 8.5, rel=1e-6)
+    assert bundle_rate_bps(config, 2.5, lengths, disk) == pytest.approx(2.5 * 64_000_000 * 8 / 8.5, rel=1e-6)
+    slow = DiskConfig(seek="100ms", write_bandwidth="5MB/s")
+    assert bundle_rate_bps(config, 4, lengths, slow) == pytest.approx(4 * 64_000_000 * 8 / 14.9, rel=1e-6)
 
 
 def test_bundles_restore_the_same_chunks_in_nearly_the_same_time():

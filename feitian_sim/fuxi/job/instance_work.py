@@ -209,9 +209,9 @@ class _Run:
         return [None if one is None else one.part(read.pattern, read.number, read.parts) for one in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
-        """Pull outputs; an instance that sorts reads its part of each of them by itself."""
-        task = self._work.task
-        parts = None if task.sort is None else Parts(self._work.piece[1], task.sort.part_bytes, task.sort.moves)
+        """Pull its part of each output; every part is one access of a disk, or several where the task sorts."""
+        task, instance = self._work.task, self._work.piece[1]
+        parts = Parts(instance, 0, 1) if task.sort is None else Parts(instance, task.sort.part_bytes, task.sort.moves)
         task.shuffles.pull(self._context.machine, self._context.owner, offer, task.instances, pulled, parts)
 
     def _sort(self) -> None:

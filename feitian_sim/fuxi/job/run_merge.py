@@ -49,7 +49,7 @@ class RunMerge:
 
     def _read(self, disk: Disk, size_bytes: int) -> None:
         then = partial(self._transfer, disk, size_bytes, disk.read_links, self._ended)
-        disk.position(self._sort.reads(size_bytes), self._context.owner, then, self._failed)
+        disk.position(self._sort.reads(size_bytes) - 1, self._context.owner, then, self._failed)
 
     def _transfer(self, disk: Disk, size_bytes: int, links: tuple[int, ...], then: Callable[[], object]) -> None:
         self._context.datacenter.network.transfer(

@@ -8,8 +8,8 @@ the weight of the transfers that would be under way, and is limited by the cards
 a rack's machines are one link with the sum of their capacities, and so are the disks; bundles of different consumers
 share these links.
 
-Where consumers sort, each reads its part of every output by itself, so the head of the producer's disk moves for each
-part (:class:`Parts`). Other consumers are taken to read whole outputs, or few.
+Each consumer reads its part of every output by itself, so the head of the producer's disk moves for each part
+(:class:`Parts`), at the cost of queue depth 1.
 
 Bundles are less exact in four ways. Machines of a rack count as equally loaded, so one slow disk or card slows no
 transfer. Other traffic on a single card or disk has no effect. A bundle has the latency of its path once, not once for
@@ -80,7 +80,7 @@ class Offer:
 
 @dataclass(frozen=True, slots=True)
 class Parts:
-    """The parts in which a consumer that sorts reads outputs."""
+    """The parts in which a consumer reads outputs."""
 
     #: The consumer's number: consumers begin with different disks of a machine.
     consumer: int
@@ -193,7 +193,7 @@ class _Pull:
             self._transfer(source, size_bytes, disk)
             return
         disk.position(
-            self._parts.moves_for(self._offer, size_bytes),
+            self._parts.moves_for(self._offer, size_bytes) - 1,
             self._owner,
             lambda: self._transfer(source, size_bytes, disk),
             lambda _: self._failed(index, size_bytes),

@@ -139,3 +139,6 @@ class Copies(NamedTuple):
     capacity: Floats
     on_link: Numbers
     taken_until_ns: Ints
+    #: Positioning of each disk, and of each link as the bytes that it could carry meanwhile (0: it is no head).
+    seek_ns: Ints
+    positioning_bytes: Ints

@@ -502,12 +502,16 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int) 
     """Take a link for a copy that moves so many bytes over it, in ``alone_ns`` at its rate; returns how long it takes.
 
     It gets an equal share beside the others on the link, as far as they move bytes and are not being dispatched. It is
-    not through before the link has carried the bytes of all before it, so no link carries more than it can.
+    not through before the link has carried the bytes of all before it, so no link carries more than it can. The head of a
+    disk also positions once for each piece, as for a bulk transfer of the explicit model.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
     dispatch_ns = c.counts[a.DISPATCH_NS]
-    from_ns, whole_ns = c.counts[a.CLOCK_NS] + dispatch_ns, size_bytes * 1e9 / c.capacity[link]
+    from_ns, whole_ns = (
+        c.counts[a.CLOCK_NS] + dispatch_ns,
+        (size_bytes + c.positioning_bytes[link]) * 1e9 / c.capacity[link],
+    )
     c.taken_until_ns[link] = max(c.taken_until_ns[link], from_ns) + int(whole_ns)
     in_turn_ns: int = c.taken_until_ns[link] - from_ns
     others = c.on_link[link]
@@ -539,7 +543,7 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     target, read_bytes, crossing = t.server_of[disk], 0, 0
     for piece in range(_width(t)):
         read_bytes += _size(t, group, piece) if c.running[row, a.SOURCES] >> piece & 1 else 0
-    takes_ns = alone_ns = max(1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS]))
+    takes_ns = alone_ns = c.seek_ns[disk] + max(1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS]))
     c.running[row, a.LINKS] = 0
     for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:

@@ -334,6 +334,8 @@ def _copies(
     lanes[:, a.LIMIT] = 1, *(limits.per_cluster for limits in moves)
     lanes[:, a.RATE_BPS] = config.rate, *(limits.rate_bps for limits in moves)
     uplinks = np.array([pairs[f"{rack.name}/uplink"] for rack in datacenter.racks], dtype=np.int32)
+    positioning_bytes = np.zeros(len(network.links.capacity), dtype=np.int64)
+    positioning_bytes[[disk.read_links[-1] for disk in disks]] = [disk.config.positioning_bytes(1) for disk in disks]
     return Copies(
         counts=counts,
         lanes=lanes,
@@ -361,6 +363,8 @@ def _copies(
         capacity=network.links.capacity,
         on_link=np.zeros(len(network.links.capacity), dtype=np.int32),
         taken_until_ns=np.zeros(len(network.links.capacity), dtype=np.int64),
+        seek_ns=np.array([disk.config.seek for disk in disks], dtype=np.int64),
+        positioning_bytes=positioning_bytes,
     )
 
 

@@ -38,11 +38,12 @@ from feitian_sim.pangu.block_messages import (
 from feitian_sim.pangu.blocks import Block, BlockTable, Placed
 from feitian_sim.pangu.chunkserver.group_commit import GroupCommit
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
+from feitian_sim.pangu.chunkserver.replica_reads import reply_bps
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import checksum
 from feitian_sim.pangu.messages import NO_REPLICA, CloneChunk, Cloned, CloneFailed, Failed, VersionTaken
 from feitian_sim.pangu.permissions import BE_SERVER, READ_CHUNK, WRITE_CHUNK
-from feitian_sim.pangu.trace_facts import ReplicaServed
+from feitian_sim.pangu.trace_facts import ReadWithoutDisk, ReplicaServed
 from feitian_sim.runtime.fencing import Fence
 
 _JOURNAL = "pangu.blocks"
@@ -274,8 +275,13 @@ class BlockReplicas:
         size_bytes += found.table.preloaded.unwritten_bytes(places, blocks)
         reply = BlocksRead(blocks, request.length_bytes)
         self._tell_served(call, blocks)
+        sim = self._endpoint.sim
+        if size_bytes < request.length_bytes and sim.facts.wants(ReadWithoutDisk):
+            sim.emit(ReadWithoutDisk(self._endpoint.machine.name, request.length_bytes - size_bytes))
         if size_bytes:
-            found.disk.read(size_bytes, self._owner, call.reply, reply)
+            start = (request.chunk, request.first * request.length_bytes // request.count)
+            rate_bps = reply_bps(self._endpoint, call)
+            found.disk.read(size_bytes, self._owner, call.reply, reply, place=start, send_bps=rate_bps)
         else:
             call.reply(reply)
 

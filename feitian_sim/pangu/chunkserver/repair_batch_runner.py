@@ -1,8 +1,9 @@
 """Carries out a bundle of repairs: one transfer from rack to rack in place of a clone per chunk (DESIGN rule 5).
 
-The bundle has a number of clone slots. Each slot would spend, per chunk, the dispatch cost and then the transfer at the
-clone rate. So the bundle is one flow over the network between the two racks, capped at the rate at which so many slots
-would move such chunks in the long run. It shares rack links with everything else, as its clones would.
+The bundle has a number of clone slots. Each slot would spend, per chunk, the dispatch cost, positioning, and the transfer
+at the clone rate or the disk's bandwidth. So the bundle is one flow over the network between the two racks, capped at the
+rate at which so many slots would move such chunks in the long run. It shares rack links with everything else, as its
+clones would.
 
 What differs from clone by clone: there are no messages. The latency of the path counts once, not for each chunk. Links
 of disks and machines are left out (the flow ends at one machine of each rack). No clone waits for a slot of a server.
@@ -18,7 +19,7 @@ from collections.abc import Callable
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.hardware import DataCenter, DiskConfig, Machine
 from feitian_sim.kernel import SECOND, Owner, SimulatedError
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
 from feitian_sim.pangu.chunkserver.replica_store import Replica
@@ -30,11 +31,11 @@ Ints = npt.NDArray[np.int64]
 Done = Callable[[int, dict[int, None]], object]
 
 
-def bundle_rate_bps(config: RepairConfig, slots: float, lengths: Ints) -> int:
-    """Bits per second that ``slots`` clones of such chunks move in the long run, dispatch included."""
+def bundle_rate_bps(config: RepairConfig, slots: float, lengths: Ints, disk: DiskConfig) -> int:
+    """Bits per second that ``slots`` clones of such chunks move in the long run, each between two such disks."""
     bits = 8 * int(lengths.sum())
-    moving_ns = bits * SECOND // config.rate
-    return max(1, int(slots * bits * SECOND) // max(1, moving_ns + len(lengths) * config.dispatch_cost))
+    moving_ns = bits * SECOND // min(config.rate, disk.read_bandwidth, disk.write_bandwidth)
+    return max(1, int(slots * bits * SECOND) // max(1, moving_ns + len(lengths) * (config.dispatch_cost + disk.seek)))
 
 
 class BundleRunner:
@@ -56,7 +57,7 @@ class BundleRunner:
             source,
             target,
             max(1, int(bundle.lengths.sum())),
-            cap_bps=bundle_rate_bps(self._config, bundle.slots, bundle.lengths),
+            cap_bps=bundle_rate_bps(self._config, bundle.slots, bundle.lengths, source.disks[0].config),
             # So many clones at once, each of which would have its share.
             weight=self._config.weight * max(1.0, bundle.slots),
             traffic_class="background",

@@ -4,8 +4,8 @@ The server checks its CRC-32C over what it is about to send, so that it never se
 the read, and reports the bad replica to the master. The answer carries the extents and the checksum that was stored
 beside them, so that the reader can check what came over the network.
 
-A client that reads records gets only those that begin in the part that it asks for, and only they are checked. A read of
-little data in the class online is a small read of the disk, and the data comes in the answer.
+A client that reads records gets only those that begin in the part that it asks for, and only they are checked. Little
+data of the class online comes in the answer; the disk's cost is the same either way.
 """
 
 from __future__ import annotations
@@ -53,6 +53,11 @@ class Stored:
         return Stored(
             self.disk, self.version, self.length_bytes, found, checksum(found), sound, self.readable, offset_bytes
         )
+
+
+def reply_bps(endpoint: Endpoint, call: IncomingCall) -> int:
+    """The rate of the slower NIC between a server and its caller, in bits per second; 0 within one machine."""
+    return 0 if call.machine is endpoint.machine else min(endpoint.machine.config.nic, call.machine.config.nic)
 
 
 class ReadableReplicas(Protocol):
@@ -144,9 +149,11 @@ class ReplicaReads:
         if not size_bytes:
             call.reply(pulled)
             return
+        place = (request.chunk, stored.offset_bytes if request.records else request.offset_bytes)
         if inline_bytes:
             self._small[call] = stored.disk
-            stored.disk.read(size_bytes, self._endpoint.owner, self._read, call, pulled)
+            owner, rate_bps = self._endpoint.owner, reply_bps(self._endpoint, call)
+            stored.disk.read(size_bytes, owner, self._read, call, pulled, place=place, send_bps=rate_bps)
             return
         into = self._datacenter.disk(request.into_disk).write_links if request.into_disk else ()
         self.running += 1
@@ -156,6 +163,7 @@ class ReplicaReads:
             size_bytes,
             disks_read=stored.disk.read_links,
             disks_write=into,
+            place=place,
             cap_bps=request.cap_bps or None,
             weight=request.weight,
             traffic_class=request.traffic_class,

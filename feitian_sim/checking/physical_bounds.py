@@ -1,0 +1,118 @@
+"""Physical bounds: no disk or link does more than its model allows, and readers get only bytes that were read.
+
+The bounds use the data-sheet figures of each part and the times at which requests start and end, not the cost model.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict, deque
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import SECOND
+
+#: Finished requests of a disk or link that are remembered.
+_HISTORY = 32
+#: Rounding of times, for each request.
+_ROUNDING_NS = 2
+#: Requests that share a disk with bulk transfers are charged to them at the rates of the instant at which they start.
+_FLUID_TOLERANCE = 0.15
+
+
+class _Work:
+    """The requests that one resource has finished last: (start, end, minimum busy time, allowed excess), in ns."""
+
+    def __init__(self) -> None:
+        self._finished: deque[tuple[int, int, float, float]] = deque(maxlen=_HISTORY)
+
+    def add(self, start_ns: int, end_ns: int, busy_ns: float, slack_ns: float = 0.0) -> str:
+        """Record a request; describes an interval that holds more work than time, or returns an empty string."""
+        group, first_ns = [(start_ns, end_ns, busy_ns, slack_ns)], start_ns
+        for request in reversed(self._finished):
+            if request[1] <= first_ns:
+                break
+            group.append(request)
+            first_ns = min(first_ns, request[0])
+        self._finished.append(group[0])
+        total_ns, last_ns = 0.0, 0
+        allowed_ns = 0.0
+        for count, (from_ns, until_ns, work_ns, excess_ns) in enumerate(sorted(group, reverse=True), 1):
+            total_ns, last_ns, allowed_ns = total_ns + work_ns, max(last_ns, until_ns), allowed_ns + excess_ns
+            if total_ns > last_ns - from_ns + allowed_ns + count * _ROUNDING_NS:
+                return f"{count} requests that need {total_ns / 1e6:.3f} ms within {(last_ns - from_ns) / 1e6:.3f} ms"
+        return ""
+
+
+class DisksKeepTheirLimits(Invariant):
+    """HW1: positioning at the deepest queue and transfer at full bandwidth bound every interval."""
+
+    id = "HW1"
+    needs = ("pangu",)
+    surely_with = ("read", "write", "append")
+    claim = "no disk completes more accesses or bytes than its model allows in the time"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._work: defaultdict[str, _Work] = defaultdict(_Work)
+
+    @on("hardware.disk_accessed")
+    def _accessed(self, now_ns: int, access: Any) -> None:
+        self.evaluated += 1
+        busy_ns = access.min_positioning_ns + access.size_bytes / access.bytes_per_s * SECOND
+        slack_ns = _FLUID_TOLERANCE * busy_ns if access.is_bulk else 0.0
+        excess = self._work[access.channel].add(access.start_ns, access.end_ns, busy_ns, slack_ns)
+        if excess:
+            self.broken(now_ns, f"{access.channel} completed {excess}")
+
+
+class ReadsAreCovered(Invariant):
+    """HW2: the bytes of all reads of Pangu's clients, against those of all disks."""
+
+    id = "HW2"
+    needs = ("pangu",)
+    surely_with = ("read",)
+    claim = "the bytes delivered to readers are covered by disk reads and counted cache hits"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._available_bytes = 0
+
+    @on("hardware.disk_accessed")
+    def _accessed(self, _: int, access: Any) -> None:
+        if access.is_read:
+            self._available_bytes += access.size_bytes
+
+    @on("pangu.read_without_disk")
+    def _cached(self, _: int, hit: Any) -> None:
+        self._available_bytes += hit.size_bytes
+
+    @on("pangu.operation")
+    def _delivered(self, now_ns: int, operation: Any) -> None:
+        if operation.op == "read" and operation.ok:
+            self.evaluated += 1
+            self._available_bytes -= operation.size_bytes
+            if self._available_bytes < 0:
+                missing = f"{-self._available_bytes} of them were read from no disk or cache"
+                self.broken(now_ns, f"{operation.client} got {operation.size_bytes} bytes of {operation.path}; {missing}")
+
+
+class LinksKeepTheirCapacity(Invariant):
+    """HW3: the bulk transfers of network links; messages have a queue of their own at each NIC."""
+
+    id = "HW3"
+    needs = ("pangu", "fuxi", "flows")
+    surely_with = ("read", "write", "flows")
+    claim = "no link carries more bytes than its capacity allows in the time"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._work: defaultdict[str, _Work] = defaultdict(_Work)
+
+    @on("hardware.link_crossed")
+    def _crossed(self, now_ns: int, transfer: Any) -> None:
+        self.evaluated += 1
+        excess = self._work[transfer.link].add(
+            transfer.start_ns, now_ns, transfer.size_bytes / transfer.bytes_per_s * SECOND
+        )
+        if excess:
+            self.broken(now_ns, f"{transfer.link} completed {excess}")

@@ -1,0 +1,152 @@
+"""The queue of a disk, and the one cost model that every request goes through.
+
+- **Positioning.** A request pays ``seek`` unless it is a read that continues the previous request. Writes never continue:
+  each is followed by a sync, which writes the file system's commit record elsewhere.
+- **Queue depth.** Positioning gets shorter as the queue gets deeper (:meth:`DiskConfig.positioning_ns`). Requests of a
+  class are still served in order of arrival, so the model has the throughput of a disk that reorders, but not its tail.
+- **Small requests**, up to ``sharing.disk_piece``, occupy the disk for positioning and transfer. Their data streams over
+  the network meanwhile, so latency is positioning + size / min(disk, network bandwidth).
+- **Bulk transfers** occupy the queue for positioning and their first piece, and are fluid flows over the disk's links.
+  They pay positioning again after a small request has interrupted them (:mod:`.sharing`). Interleaved bulk transfers
+  pay nothing more: read-ahead is assumed to hide it. On a solid-state disk they only start ``seek`` later.
+- **Classes** of traffic share the queue by their weights (self-clocked fair queueing: Golestani, INFOCOM 1994).
+
+There is no read cache, neither in the disk nor in the operating system: services have their own.
+"""
+
+from __future__ import annotations
+
+from bisect import insort
+from collections.abc import Callable
+from functools import partial
+from operator import attrgetter
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from feitian_sim.hardware.disk_models import DiskConfig
+from feitian_sim.hardware.service_queue import Job, ServiceQueue
+from feitian_sim.kernel import Owner
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware.accounts import DiskAccount
+    from feitian_sim.hardware.network import Network
+    from feitian_sim.hardware.sharing import TrafficClass
+
+#: Where a read starts: a file or chunk, and the offset in it in bytes.
+Place = tuple[int, int]
+_RANK = attrgetter("rank")
+
+
+class Access(NamedTuple):
+    """The work of one request on a healthy disk."""
+
+    #: Its bytes, and the time for which their transfer occupies the queue.
+    size_bytes: int
+    transfer_ns: int
+    #: None: it needs positioning in any case.
+    place: Place | None = None
+    #: Time in addition to positioning and transfer. A request that transfers nothing and has such a time does not seek.
+    extra_ns: int = 0
+    #: The job ends so much earlier than the disk is free: the rest of the transfer overlaps with sending its data.
+    overlap_ns: int = 0
+    #: Whether this is the start of a bulk transfer.
+    is_bulk: bool = False
+    #: Called when its turn has come, with the time in nanoseconds until its first byte.
+    on_turn: Callable[[int], object] | None = None
+
+
+class DiskQueue(ServiceQueue):
+    """The requests of one disk."""
+
+    account: DiskAccount | None
+    #: Factor by which everything takes longer than on a healthy disk.
+    slowdown = 1.0
+    # Where the last request ended, if the next can continue there, and when the disk has finished it.
+    _head: Place | None = None
+    _free_ns = 0
+    # The rank of the request that started last: the virtual time of fair queueing.
+    _virtual_ns = 0.0
+
+    def __init__(self, network: Network, config: DiskConfig) -> None:
+        super().__init__(network.sim, 1)
+        self._network = network
+        self._config = config
+        self._last_rank: dict[TrafficClass, float] = {}
+
+    def request(
+        self,
+        link: int,
+        traffic_class: TrafficClass,
+        transfer_ns: int,
+        access: Callable[[], Access | None],
+        owner: Owner,
+        callback: Callable[..., object],
+        *args: Any,
+    ) -> Job | None:
+        """Queue a request that shares ``link`` with bulk transfers; ``callback(*args)`` is called at its end.
+
+        ``access()`` gives its work when its turn has come, or None if it was cancelled. ``transfer_ns`` is an estimate
+        for fair queueing.
+        """
+        sharing = self._network.sharing
+        if sharing is None or not sharing.classes:
+            traffic_class = "online"
+        weight = self._network.weights[traffic_class] / self._network.weights["online"]
+        rank = max(self._virtual_ns, self._last_rank.get(traffic_class, 0.0)) + (self._config.seek + transfer_ns) / weight
+        self._last_rank[traffic_class] = rank
+        shared = self._network.shared.get(link)
+        bulk_ns = shared.bulk_ns(self._sim.now) if shared is not None and shared.flows else None
+        depth = len(self._served) + len(self._waiting) + 1
+        job = self.submit(partial(self._service_ns, link, weight, rank, depth, bulk_ns, access), owner, callback, *args)
+        if job is not None and not job.has_begun:
+            job.rank = rank
+            if len(self._waiting) > 1 and self._waiting[-2].rank > rank:
+                insort(self._waiting, self._waiting.pop(), key=_RANK)
+        return job
+
+    def has(self, job: Job) -> bool:
+        """Whether a request waits or is being served."""
+        return job in self._served or (not job.has_begun and job in self._waiting)
+
+    def clear(self) -> None:
+        """Drop every request without calling back."""
+        super().clear()
+        self._head, self._free_ns = None, 0
+        self._last_rank.clear()
+
+    def _service_ns(
+        self, link: int, weight: float, rank: float, depth: int, bulk_ns: int | None, work: Callable[[], Access | None]
+    ) -> int:
+        """The time for which a request whose turn has come holds the queue; ``depth`` and ``bulk_ns`` at its arrival."""
+        self._virtual_ns = rank
+        access = work()
+        if access is None:
+            return 0
+        size_bytes, transfer_ns, place, lead_ns, overlap_ns, is_bulk, on_turn = access
+        config, now_ns, slowdown = self._config, self._sim.now, self.slowdown
+        shared = self._network.shared.get(link)
+        if shared is not None and not shared.flows:
+            shared = None
+        if (size_bytes or not lead_ns) and (place is None or place != self._head or shared is not None):
+            lead_ns += config.positioning_ns(max(depth, len(self._waiting) + 1))
+        self._head = None if place is None else (place[0], place[1] + size_bytes)
+        resume_ns = config.seek if config.half_duplex and not is_bulk else 0
+        if slowdown != 1.0:
+            lead_ns, transfer_ns, resume_ns = (int(ns * slowdown) for ns in (lead_ns, transfer_ns, resume_ns))
+        # The first piece of a bulk transfer is part of its flow, which has its own time and energy on the link.
+        work_ns = lead_ns if is_bulk else lead_ns + transfer_ns
+        wait_ns = max(0, self._free_ns - now_ns)
+        if shared is not None:
+            # A request that was queued before the bulk transfers started does not wait for their pieces.
+            arrival_ns = shared.first_piece_ns if bulk_ns is None else bulk_ns
+            wait_ns += shared.wait_ns(arrival_ns, now_ns + wait_ns, work_ns, resume_ns, weight, shared.end_ns())
+            work_ns += shared.resumed_ns
+        if on_turn is not None:
+            on_turn(wait_ns + lead_ns)
+        held_ns = wait_ns + lead_ns + transfer_ns - overlap_ns
+        self._free_ns = now_ns + held_ns + overlap_ns if overlap_ns else 0
+        if work_ns != held_ns:
+            if self.power is not None:
+                self.power.add_busy(work_ns - held_ns)
+            if self.account is not None:
+                self.account.busy.add(work_ns - held_ns)
+        return held_ns
