@@ -180,10 +180,11 @@ class PanguCell:
         if code is not None:
             self._policy.prepare(everywhere, self._config.replicas, self._sim.stream("pangu.placement", "", "replicas"))
         if placed is not None:
-            groups = placed
+            groups, ranks = placed, self._stripe_policy.group_ranks(everywhere, placed)
             if code is not None:
+                ranks = None if ranks is None else datasets.by_chunk(ranks, len(lengths), code)
                 placed, lengths = datasets.by_chunk(groups, len(lengths), code), datasets.with_parities(lengths, code)
-            self._fill(placed, lengths)
+            self._fill(placed, lengths, ranks)
             self._survey(everywhere, groups)
         for daemon in self.daemons:
             daemon.start()
@@ -196,14 +197,15 @@ class PanguCell:
             self.truth.load()
         self._active_master.catch_up()
 
-    def _fill(self, placed: Servers, chunk_lengths: Column) -> None:
-        """Put the replicas on the disks of their servers, in one step."""
+    def _fill(self, placed: Servers, chunk_lengths: Column, group_ranks: Servers | None) -> None:
+        """Put the replicas on the disks of their servers, in one step. ``group_ranks`` has the shape of ``placed``."""
         held = datasets.by_server(placed, len(self.keepers))
         try:
-            for keeper in self.keepers.values():
+            for server, keeper in enumerate(self.keepers.values()):
                 # Taken out, so that all chunks are never in memory twice.
                 chunks = held.popleft()
-                keeper.fill(chunks, picked(chunk_lengths, chunks))
+                ranks = None if group_ranks is None else group_ranks[chunks][placed[chunks] == server].astype(np.int64)
+                keeper.fill(chunks, picked(chunk_lengths, chunks), ranks)
         except SimulatedError as error:
             raise ScenarioError(f"the dataset cannot be placed: {error}") from error
 

@@ -187,8 +187,10 @@ class BatchedRuns:
         table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
         # Each disk is dealt to as a server of its own.
         own, room_bytes = np.arange(count + 1, dtype=np.int32), np.full(count, np.iinfo(np.int64).max)
+        ends, dealt = np.ones(count), np.zeros(count, dtype=np.int64)
         for at in range(0, len(disks), _BLOCK):
-            loops.deal(table.arrays, at, disks[at : at + _BLOCK].astype(np.int32), own, room_bytes, np.arange(count))
+            block = disks[at : at + _BLOCK].astype(np.int32)
+            loops.deal(table.arrays, at, block, block[:0], own, ends, room_bytes, dealt)
         return table
 
     def _cell(

@@ -19,6 +19,7 @@ from feitian_sim.pangu.batched.group_table import GroupTable
 from feitian_sim.pangu.config import DatasetConfig, PanguConfig
 from feitian_sim.pangu.dataset import cut, prepare
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.disks import boundaries
 from feitian_sim.pangu.placement.policy import PlacementPolicy, chosen_many
 from feitian_sim.pangu.redundancy import Redundancy
 
@@ -126,12 +127,14 @@ def _place(table: GroupTable, datacenter: DataCenter, view: ClusterView, policy:
     """Raises SimulatedError where there is no room."""
     sizes = [[disk.capacity_bytes for disk in machine.disks] for machine in datacenter.machines]
     room_bytes = np.array([size for of_server in sizes for size in of_server], dtype=np.int64)
-    turns = np.where([len(dict.fromkeys(one)) == 1 for one in sizes], table.first_disk[:-1], -1).astype(np.int64)
+    ends, dealt = np.concatenate([boundaries(of_server) for of_server in sizes]), np.zeros(view.count, dtype=np.int64)
     width = table.scheme.width
     for first in range(0, len(table), _BLOCK // width):
         longest = table.arrays.lengths[first : first + _BLOCK // width].max(axis=1).astype(np.int64)
         servers = np.ascontiguousarray(chosen_many(policy, view, len(longest), width, stream, longest), dtype=np.int32)
-        full = loops.deal(table.arrays, first, servers, table.first_disk, room_bytes, turns)
+        ranks = policy.group_ranks(view, servers, first)
+        ranks = servers[:0] if ranks is None else np.ascontiguousarray(ranks, dtype=np.int32)
+        full = loops.deal(table.arrays, first, servers, ranks, table.first_disk, ends, room_bytes, dealt)
         if full >= 0:
             raise SimulatedError(f"no disk of {view.names[full]} has room for another chunk")
         view.used_bytes[:] = table.by_server(table.arrays.used_bytes)

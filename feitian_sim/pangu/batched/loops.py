@@ -16,7 +16,8 @@ from numba import njit, types
 from numba.extending import intrinsic, overload
 
 from feitian_sim.pangu.batched import arrays as a
-from feitian_sim.pangu.batched.arrays import Column, Copies, Ints, Numbers, Table
+from feitian_sim.pangu.batched.arrays import Column, Copies, Floats, Ints, Numbers, Table
+from feitian_sim.pangu.placement.disks import position as disk_position
 
 F = TypeVar("F", bound=Callable[..., Any])
 #: Planned copies that are looked at for one that can start, as in the explicit planner.
@@ -40,6 +41,9 @@ def _inlined(function: F) -> F:
     """For functions that only compiled ones call: a wrapper for Python would take longer to compile than they do."""
     options: dict[str, Any] = {**_OPTIONS, "no_cpython_wrapper": True}
     return cast(F, njit(forceinline=True, **options)(function))
+
+
+_disk_position = _inlined(disk_position)
 
 
 # Prefetching. The groups of a disk lie anywhere in a table of gigabytes, so loops over them mostly wait for memory.
@@ -234,18 +238,29 @@ def write_index(t: Table, disk: int, groups: Numbers) -> None:
 
 
 @_compiled
-def deal(t: Table, first: int, servers: Numbers, first_disk: Numbers, room_bytes: Ints, turns: Ints) -> int:
-    """Put the groups from ``first`` on onto the disks of their servers, in turn and in proportion to the disks' sizes.
+def deal(
+    t: Table, first: int, servers: Numbers, ranks: Numbers, first_disk: Numbers, ends: Floats, room_bytes: Ints, dealt: Ints
+) -> int:
+    """Put the groups from ``first`` on onto the disks of their servers, by the rule of :mod:`..placement.disks`.
 
-    ``turns``: the next disk of each server with equal disks, -1 for others. Returns a server without room, or -1.
+    ``ranks``: those of the placement groups, or no rows. ``ends``: the boundaries of all disks. ``dealt``: the pieces that
+    each server has got so far. Returns a server without room, or -1.
     """
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):
             server, size_bytes = servers[row, piece], _size(t, first + row, piece)
-            disk = turns[server]
-            if disk >= 0:
-                turns[server] = disk + 1 if disk + 1 < first_disk[server + 1] else first_disk[server]
-            if disk < 0 or t.used_bytes[disk] + size_bytes > room_bytes[disk]:
+            rank = ranks[row, piece] if len(ranks) and ranks[row, piece] >= 0 else dealt[server]
+            dealt[server] += 1
+            lowest, count = first_disk[server], first_disk[server + 1] - first_disk[server]
+            if not count:
+                return int(server)
+            point = _disk_position(server, rank, count)
+            disk = lowest + int(point * count)
+            while ends[disk] <= point:
+                disk += 1
+            while disk > lowest and ends[disk - 1] > point:
+                disk -= 1
+            if t.used_bytes[disk] + size_bytes > room_bytes[disk]:
                 disk, soonest = -1, np.inf
                 for one in range(first_disk[server], first_disk[server + 1]):
                     turn = (t.held[one] + 0.5) / room_bytes[one]

@@ -8,7 +8,6 @@ the master orders it dropped.
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
-from functools import lru_cache
 
 import numpy as np
 import numpy.typing as npt
@@ -17,8 +16,8 @@ from feitian_sim.hardware import Disk, DiskFull, Machine
 from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
-from feitian_sim.pangu.columns import Column, narrowest
 from feitian_sim.pangu.content import Extent, checksum, overwritten, unwritten
+from feitian_sim.pangu.placement.disks import disks_by_rank
 
 Ints = npt.NDArray[np.int64]
 
@@ -163,9 +162,14 @@ class LocalReplicas:
             raise DiskFull(f"no disk of {self.machine.name} has {length_bytes} bytes left")
         return emptiest
 
-    def disks_for(self, lengths: Ints) -> Ints | None:
-        """A disk for each of many replicas, the emptiest at its turn; None when they do not all fit."""
+    def disks_for(self, lengths: Ints, taken_bytes: Ints | None = None) -> Ints | None:
+        """A disk for each of many replicas, the emptiest at its turn; None when they do not all fit.
+
+        ``taken_bytes``: by disk, space that is about to be used for other replicas.
+        """
         free = {disk.index: disk.free_bytes for disk in self.machine.disks if not disk.failed}
+        if taken_bytes is not None:
+            free = {disk: free_bytes - int(taken_bytes[disk]) for disk, free_bytes in free.items()}
         whole = [disk.capacity_bytes for disk in self.machine.disks]
         chosen = np.empty(len(lengths), dtype=np.int64)
         for row, length_bytes in enumerate(lengths.tolist()):
@@ -245,17 +249,29 @@ class LocalReplicas:
         for disk in np.flatnonzero(by_disk).tolist():
             self.machine.disks[disk].allocate(int(by_disk[disk]))
 
-    def fill(self, chunks: Ints, lengths: Ints) -> None:
-        """Add a dataset's replicas, on the disks in turn where that fits. Raises :class:`DiskFull`.
+    def fill(self, chunks: Ints, lengths: Ints, group_ranks: Ints | None = None) -> None:
+        """Add a dataset's replicas by the rule of :mod:`..placement.disks`. Raises :class:`DiskFull`.
 
-        Where disks differ, a larger one has its turn more often.
+        ``group_ranks``: the rank of each replica's placement group, or -1. Replicas for which their disk has no room go
+        to the emptiest one.
         """
-        in_turn = _turns([disk.capacity_bytes for disk in self.machine.disks], len(chunks))
-        by_disk = np.bincount(in_turn, weights=lengths, minlength=len(self.machine.disks))
-        fits = all(taken <= disk.free_bytes for taken, disk in zip(by_disk, self.machine.disks, strict=False))
-        disks = in_turn if fits else self.disks_for(lengths)
-        if disks is None:
-            raise DiskFull(f"{int(lengths.sum())} bytes in {len(lengths)} replicas do not fit on {self.machine.name}")
+        ranks = np.arange(len(chunks))
+        if group_ranks is not None:
+            ranks = np.where(group_ranks < 0, ranks, group_ranks)
+        disks = disks_by_rank(self.machine.index, ranks, [disk.capacity_bytes for disk in self.machine.disks])
+        by_disk = np.bincount(disks, weights=lengths, minlength=len(self.machine.disks))
+        fits = np.ones(len(chunks), dtype=np.bool_)
+        for disk, taken in zip(self.machine.disks, by_disk, strict=False):
+            if taken > disk.free_bytes:
+                fits[disks == disk.index] = np.cumsum(lengths[disks == disk.index]) <= disk.free_bytes
+        if not fits.all():
+            taken_bytes = np.bincount(disks[fits], weights=lengths[fits], minlength=len(by_disk)).astype(np.int64)
+            if (others := self.disks_for(lengths[~fits], taken_bytes)) is not None:
+                disks[~fits] = others
+            elif (repacked := self.disks_for(lengths)) is not None:
+                disks = repacked
+            else:
+                raise DiskFull(f"{int(lengths.sum())} bytes in {len(lengths)} replicas do not fit on {self.machine.name}")
         self.add_rows(chunks, np.ones(len(chunks), dtype=np.int64), lengths, disks)
 
     # Disks
@@ -370,23 +386,3 @@ class ContentsOfDisk:
 
 def _nothing(*_: object) -> None:
     """A callback that does nothing."""
-
-
-@lru_cache(maxsize=16)
-def _round_robin(disks: int, count: int) -> Column:
-    """So many turns of equal disks; read-only, since all servers with as many disks share the column."""
-    turns = (np.arange(count) % disks).astype(narrowest(0, disks - 1))
-    turns.flags.writeable = False
-    return turns
-
-
-def _turns(capacities: list[int], count: int) -> Column:
-    """A disk for each of ``count`` replicas, in turn, in proportion to the disks' capacities."""
-    if len(dict.fromkeys(capacities)) <= 1:
-        return _round_robin(max(1, len(capacities)), 1 << count.bit_length())[:count]
-    # Turn k of a disk comes when k + 1/2 of its parts have passed.
-    parts = [-(-count * capacity // sum(capacities)) for capacity in capacities]
-    disks = np.repeat(np.arange(len(capacities)), parts)
-    turns = np.concatenate([(np.arange(part) + 0.5) / capacity for part, capacity in zip(parts, capacities, strict=True)])
-    dealt: Ints = disks[np.argsort(turns, kind="stable")][:count]
-    return dealt

@@ -21,6 +21,13 @@ class GroupTable:
         self._by_server = np.argsort(rows.ravel(), kind="stable")
         self._servers = rows.ravel()[self._by_server]
 
+    @property
+    def ranks(self) -> Ints:
+        """The rank of each group among the groups of each of its servers: int64[groups, replicas]."""
+        ranks = np.empty(self.rows.size, dtype=np.int64)
+        ranks[self._by_server] = np.arange(self.rows.size) - np.searchsorted(self._servers, self._servers)
+        return ranks.reshape(self.rows.shape)
+
     def holding(self, servers: Sequence[int]) -> Ints:
         """The groups that have all these servers, ascending."""
         first, after = np.searchsorted(self._servers, [servers[0], servers[0] + 1])

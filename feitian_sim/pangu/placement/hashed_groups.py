@@ -15,7 +15,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.bulk import fill_in_blocks
 from feitian_sim.pangu.placement.cluster_map import ClusterMap, GroupTable, Mask
 from feitian_sim.pangu.placement.cluster_view import ClusterView
-from feitian_sim.pangu.placement.mixing import mixed, straws
+from feitian_sim.pangu.placement.mixing import mixed, row_hashes, straws
 from feitian_sim.pangu.placement.policy import (
     Ints,
     PlacementImpossible,
@@ -37,7 +37,8 @@ class HashedGroupsPlacement(PlacementPolicy):
     """A chunk's group is drawn uniformly, a group's servers are a function of the group; see the subclasses.
 
     A subclass says in :meth:`choose` which usable servers a group has. Servers that a group does not have must not
-    matter to it, so that only the groups of a lost server are chosen again.
+    matter to it, so that only the groups of a lost server are chosen again. In the preloaded dataset a group has one disk
+    on each of its servers, as Ceph's placement groups have.
     """
 
     computes: ClassVar[bool] = True
@@ -118,6 +119,18 @@ class HashedGroupsPlacement(PlacementPolicy):
             return drawn
 
         return fill_in_blocks(self, view, replicas, stream, sizes, draw)
+
+    def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers:
+        """The group is found by its servers. Of several groups with the same servers, a chunk is hashed to one."""
+        table = self._table(self._map_of(view), view.alive)
+        hashes, wanted = row_hashes(table.rows[:, : rows.shape[1]]), row_hashes(rows)
+        order = np.argsort(hashes, kind="stable")
+        start, end = (np.searchsorted(hashes[order], wanted, side=side) for side in ("left", "right"))
+        draws = (mixed(self._seed, ~np.arange(first, first + len(rows))) >> np.uint64(1)).astype(np.int64)
+        groups = order[np.minimum(start + draws % np.maximum(end - start, 1), len(order) - 1)]
+        ranks: Servers = table.ranks[:, : rows.shape[1]].astype(np.int32)[groups]
+        ranks[end == start] = -1
+        return ranks
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Whether all racks differ."""

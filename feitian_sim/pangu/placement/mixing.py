@@ -29,6 +29,14 @@ def mixed(key: npt.NDArray[np.integer] | Words, part: npt.NDArray[np.integer]) -
     return word
 
 
+def row_hashes(rows: npt.NDArray[np.integer]) -> Words:
+    """64 bits for each row of a table. The order of the columns matters."""
+    hashes = np.zeros(len(rows), dtype=np.uint64)
+    for column in rows.T:
+        hashes = mixed(hashes, column)
+    return hashes
+
+
 def straws(hashes: Words, weights: Floats) -> Floats:
     """The length of each straw. The longest wins, with a probability proportional to its weight.
 

@@ -98,6 +98,14 @@ class PlacementPolicy(StrictModel):
             filling.used_bytes[rows[row]] += sizes[row]
         return rows
 
+    def group_ranks(self, view: ClusterView, rows: Servers, first: int = 0) -> Servers | None:
+        """For ``rows`` of :meth:`place_many`, the rank of each row's placement group on each of its servers.
+
+        Pieces of one rank share a disk (:mod:`.disks`); -1 for a row that is in no group. ``first``: the number of the
+        first row. Optional: None where chunks are not in groups, and each piece gets a disk of its own.
+        """
+        return None
+
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
         """Whether these servers obey the rule in full."""
         return len(dict.fromkeys(servers)) == len(servers)

@@ -1,0 +1,44 @@
+"""The disk of a preloaded piece within its server. The explicit and the batched model share this rule.
+
+A server fills its disks in rounds of one piece for each disk, and starts every round after the first at a drawn position.
+Disks therefore fill evenly (in proportion to their capacity), and the disks of one chunk on different servers are
+independent. Plain round robin would put a chunk on the same disk number of every server where servers fill at the same
+rate, and far fewer sets of disks would share data than in a real cluster.
+
+A piece's *rank* is its position in that sequence. Under a policy with placement groups it is the rank of its group on the
+server, so all chunks of a group share their disks, as in Ceph.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any
+
+import numpy as np
+import numpy.typing as npt
+
+
+def position(server: Any, rank: Any, disks: Any) -> Any:
+    """Where in the capacity of a server with so many disks the piece of this rank lies, in [0, 1).
+
+    Takes integers or int64 arrays. The draw is a 32-bit hash whose products stay below 2**63, so numpy, numba and Python
+    give the same result. ``batched/loops.py`` compiles this function: touch that file after a change, for numba's cache.
+    """
+    round_number = rank // disks
+    word = (server * 0x3C6EF35F + round_number) & 0xFFFFFFFF
+    word = (word ^ word >> 16) * 0x21F0AAAD & 0xFFFFFFFF
+    word = (word ^ word >> 15) * 0x735A2D97 & 0xFFFFFFFF
+    point = (rank - round_number * disks + 0.5) / disks + (round_number > 0) * (word ^ word >> 15) / 2.0**32
+    return point - (point >= 1)
+
+
+def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
+    """The :func:`position` at which each disk of a server ends; the last is 1."""
+    ends: npt.NDArray[np.float64] = np.cumsum(capacities, dtype=np.int64) / max(1, sum(capacities))
+    return ends
+
+
+def disks_by_rank(server: int, ranks: npt.NDArray[np.integer], capacities: Sequence[int]) -> npt.NDArray[np.int64]:
+    """The disk, numbered within the server, for the pieces of these ranks."""
+    points = position(server, ranks.astype(np.int64), max(1, len(capacities)))
+    return np.searchsorted(boundaries(capacities), points, side="right").astype(np.int64)
