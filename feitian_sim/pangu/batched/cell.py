@@ -82,6 +82,7 @@ class BatchedCell:
         self._has_gained = False
         # The counts of the table that were published last.
         self._told = np.zeros(a.TABLE_COUNTS, dtype=np.int64)
+        self._unreadable_chunks = 0
         # Disks whose hardware says that they are empty, and the copies that had ended when they were last looked at.
         self._empty = np.ones(len(self.disks), dtype=np.bool_)
         self._copied = -1
@@ -285,8 +286,9 @@ class BatchedCell:
             self._sim.emit(DataLost(more[a.LOST_CHUNKS], more[a.LOST_BYTES]))
         if more[a.UNAVAILABLE_GROUPS]:
             self._sim.emit(Unavailable(int(counts[a.UNAVAILABLE_GROUPS])))
-        if more[a.UNAVAILABLE_GROUPS] + more[a.LOST_GROUPS]:
-            self._sim.emit(Unserved(int(counts[a.UNAVAILABLE_GROUPS] + counts[a.LOST_GROUPS])))
+        if self._sim.facts.wants(Unserved) and (chunks := self.table.unreadable_chunks()) != self._unreadable_chunks:
+            self._unreadable_chunks = chunks
+            self._sim.emit(Unserved(chunks))
 
     @property
     def known_missing(self) -> int:

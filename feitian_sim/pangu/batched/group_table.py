@@ -198,6 +198,14 @@ class GroupTable:
         found[-1] += self.count(a.LOST_GROUPS)
         return found
 
+    def unreadable_chunks(self) -> int:
+        """Chunks of data that cannot be read or decoded now, lost ones included."""
+        unavailable, lost = self.count(a.UNAVAILABLE_GROUPS), self.count(a.LOST_CHUNKS)
+        if not self.scheme.is_code or not unavailable + lost:
+            return unavailable + lost
+        groups = np.concatenate([np.zeros(0, dtype=np.int32), *map(self.on_server, self._holding_down())])
+        return lost + int(loops.count_unavailable_chunks(self.arrays, np.unique(groups)))
+
     def recount(self) -> Recount:
         """Count anew in one pass over all groups, without the index and the counts that are kept."""
         return Recount(*map(int, loops.recount(self.arrays)))

@@ -150,6 +150,12 @@ def _size(t: Table, group: int, piece: int) -> int:
 
 
 @_inlined
+def _is_unrecoverable(t: Table, group: int, chunk: int, missing: int) -> bool:
+    """Whether a chunk of data cannot be read or decoded, in a group whose ``missing`` pieces are a fatal set."""
+    return bool(missing >> chunk & 1 and t.lengths[group, chunk] > 0 and not _is_local(t, chunk, missing))
+
+
+@_inlined
 def _tally(t: Table, group: int, gone: int, by: int) -> None:
     """Count a group of which these pieces are gone, or take it out of the counts."""
     if _margin(t, gone) >= 0:
@@ -157,7 +163,7 @@ def _tally(t: Table, group: int, gone: int, by: int) -> None:
         return
     t.counts[a.LOST_GROUPS] += by
     for chunk in range(_data_count(t)):
-        if gone >> chunk & 1 and t.lengths[group, chunk] and not _is_local(t, chunk, gone):
+        if _is_unrecoverable(t, group, chunk, gone):
             t.counts[a.LOST_CHUNKS] += by
             t.counts[a.LOST_BYTES] += by * int(t.lengths[group, chunk])
 
@@ -332,6 +338,21 @@ def count_unreadable(t: Table, disk: int, groups: Numbers, by_missing: Ints) -> 
         if t.disks[group, first] == disk and _margin(t, gone) >= 0:
             by_missing[_bits(gone)] -= 1
             by_missing[_bits(unreadable) if _margin(t, unreadable) >= 0 else len(by_missing) - 1] += 1
+
+
+@_compiled
+def count_unavailable_chunks(t: Table, groups: Numbers) -> int:
+    """The chunks of data in these groups that cannot be read or decoded now, and are not lost."""
+    count = 0
+    for row, group in enumerate(groups):
+        _prefetch(t.disks, _ahead(groups, row))
+        unreadable = _missing(t, group, a.SILENT)
+        if _margin(t, unreadable) < 0:
+            gone = _missing(t, group, a.GONE)
+            for chunk in range(_data_count(t)):
+                is_lost = _margin(t, gone) < 0 and _is_unrecoverable(t, group, chunk, gone)
+                count += 1 if _is_unrecoverable(t, group, chunk, unreadable) and not is_lost else 0
+    return count
 
 
 @_compiled
