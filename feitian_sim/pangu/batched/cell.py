@@ -113,6 +113,7 @@ class BatchedCell:
     def order(self, machines: Sequence[Machine], action: Action) -> None:
         """Have machines added, drained or decommissioned."""
         self._balancing.wake()
+        self._has_gained |= action == "add"
         self._later(self.drains.order, machines, action)
 
     # What the hardware knows of the space that is used

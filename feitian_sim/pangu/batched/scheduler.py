@@ -70,6 +70,8 @@ class Scheduler:
         self._parked: list[Numbers] = []
         self._pause_ns = config.retry_after
         self._retry: Timer | None = None
+        # Groups with a piece on every server that could take one. They wait for a server or a disk, without a timer.
+        self._blocked: list[Numbers] = []
         self._wake: Timer | None = None
 
     @property
@@ -121,7 +123,8 @@ class Scheduler:
         """After a change of the cluster: go on. ``has_gained``: parked groups may find a server or a disk now."""
         copies, config = self.copies, self._config
         if has_gained:
-            copies.is_full[:] = False
+            self._parked += self._blocked
+            self._blocked = []
             self._unpark()
         if not self.open_count and not any(self._queues) and not copies.lanes[:, a.WANTS_MORE].any():
             self._end_run()
@@ -172,6 +175,7 @@ class Scheduler:
             self._parked.append(groups)
 
     def _unpark(self) -> None:
+        self.copies.is_full[:] = False
         parked, self._parked = self._parked, []
         for groups in reversed(parked):
             self._queue(groups, a.BACK, at_front=True)
@@ -180,7 +184,8 @@ class Scheduler:
         """Not every gain is announced: a disk that hung works again. The pause doubles, so that a year costs little."""
         self._pause_ns = min(2 * self._pause_ns, max(DAY, self._config.retry_after))
         self.interrupt()
-        self.resume(has_gained=True)
+        self._unpark()
+        self.resume()
 
     # Batches
 
@@ -221,6 +226,8 @@ class Scheduler:
             holders, found = self.described(groups, np.full(len(groups), -2))
             counts, targets = found[:, 0], np.full((len(groups), a.CHOICES), -1)
             is_possible = (found[:, 3] >= 0) & (counts < self._table.scheme.width)
+            is_blocked = is_possible & self._lack_target(holders, counts)
+            is_possible &= ~is_blocked
             for count in np.flatnonzero(np.bincount(counts[is_possible])).tolist():
                 rows = np.flatnonzero(is_possible & (counts == count))
                 slots = self.total(a.REPAIR, a.LIMIT)
@@ -231,10 +238,22 @@ class Scheduler:
                 # Those whose server has returned need nothing.
                 is_whole = counts == self._table.scheme.width
                 self._queue(groups[is_whole], a.BACK)
-                self._park(groups[has_none & ~is_whole])
+                self._park(groups[has_none & ~is_whole & ~is_blocked])
+                if is_blocked.any():
+                    self._blocked.append(groups[is_blocked])
                 groups, targets = groups[~has_none], targets[~has_none]
             self.plan(a.REPAIR, groups, targets, -1)
         self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
+
+    def _lack_target(self, holders: Ints, counts: Ints) -> a.Mask:
+        """Mask of the groups whose first ``counts`` holders include every server that is in service and has a disk."""
+        in_service = self._view.alive & self.accepting & (self._view.capacity_bytes > 0)
+        servers = int(np.count_nonzero(in_service))
+        if servers >= holders.shape[1]:
+            return np.zeros(len(counts), dtype=np.bool_)
+        is_holder = np.arange(holders.shape[1]) < counts[:, np.newaxis]
+        lacking: a.Mask = (in_service[holders * is_holder] & is_holder).sum(axis=1) == servers
+        return lacking
 
     def plan(self, lane: int, groups: Numbers, targets: Ints, pieces: Ints | int) -> None:
         """Add at most :data:`BATCH` copies to a lane that has asked for more. Their groups are marked as planned.

@@ -42,6 +42,12 @@ class Targets:
         if not len(free):
             return np.full((len(holders), CHOICES), -1)
         targets = np.full(len(holders), -1)
+        if len(free) == holders.shape[1] + 1 and np.isin(holders, free).all():
+            # Without a spare server each group has one possible target, which random proposals are slow to find.
+            only = free.sum() - holders.sum(axis=1)
+            if obeying(self._policy, self._view, np.column_stack([holders, only])).all():
+                self.received += np.bincount(only, minlength=self._view.count)
+                return np.column_stack([only, np.full((len(holders), CHOICES - 1), -1)])
         is_near = self._config.target == "same-rack"
         if is_near:
             self._try(holders, targets, self._near(free, holders))
@@ -102,7 +108,11 @@ class Targets:
         # The clones just before will still run, and servers that they fill are passed over as long as there are others.
         recent: deque[int] = deque()
         taken = np.zeros(view.count, dtype=np.int64)
-        for row in np.flatnonzero(targets < 0).tolist() if len(free) else ():
+        rows = np.flatnonzero(targets < 0)
+        if len(free) <= holders.shape[1]:
+            # The policy is not asked about groups that are on every free server already.
+            rows = rows[np.isin(holders[rows], free).sum(axis=1) < len(free)]
+        for row in rows.tolist() if len(free) else ():
             busy = np.flatnonzero(taken >= self._most_clones).tolist()
             asked = holders[row].tolist(), int(sizes[row])
             target = self._one(*asked, busy)

@@ -15,6 +15,9 @@ that destroy data of its stripe. Its repair takes a slot of every server that it
 apply. While it waits for these, they are kept from less urgent repairs, which would otherwise take each slot as it gets
 free. Each missing piece is rebuilt by itself.
 
+A chunk for which no server has room, or that is on every living server already, is *blocked*. It leaves its queue, and
+returns when a server joins, comes back or gains space.
+
 Pure: the master asks :meth:`RepairPlanner.next_clone` until it gets None.
 """
 
@@ -104,6 +107,10 @@ class RepairPlanner:
         self._tried: dict[int, dict[int, None]] = {}
         # Chunks whose repair is delayed, each with when it is due, in order of time.
         self._delayed: deque[tuple[int, int]] = deque()
+        # Waiting chunks without a target; the longest of them; and the room of each server at the last check.
+        self._blocked: dict[int, None] = {}
+        self._blocked_bytes = 1
+        self._room = np.zeros(view.count, dtype=np.int64)
         # Lazy repair only: chunks whose repair has begun, of which all copies are restored.
         self._begun: dict[int, None] = {}
         # Clones that each server has received or is receiving in the present recovery.
@@ -118,8 +125,8 @@ class RepairPlanner:
 
     @property
     def has_queued(self) -> bool:
-        """Whether any queue has an entry, be it delayed or out of date: otherwise no clone can start."""
-        return any(self._queues) or bool(self._delayed)
+        """Whether any queue has an entry, be it delayed, blocked or out of date: otherwise no clone can start."""
+        return any(self._queues) or bool(self._delayed) or bool(self._blocked)
 
     @property
     def running_count(self) -> int:
@@ -185,6 +192,39 @@ class RepairPlanner:
             _, chunk = self._delayed.popleft()
             if chunk in self._waiting:
                 self._queues[self._place(chunk)].append(chunk)
+        if self._blocked:
+            self._release_blocked()
+
+    def _usable_room(self) -> Ints:
+        """Free bytes of each server, as far as a blocked chunk needs them; -1 if it takes none, -2 if it is dead."""
+        view = self._view
+        room = np.clip(view.capacity_bytes - view.used_bytes, 0, self._blocked_bytes)
+        return np.where(view.alive, np.where(view.accepting, room, -1), -2)
+
+    def _block(self, chunk: int, holders: tuple[int, ...]) -> bool:
+        """Block the chunk if no server beside ``holders`` can take it, busy or not. Returns whether it is blocked."""
+        length_bytes = int(self._chunks.lengths[chunk])
+        if self._view.usable(holders, length_bytes).any():
+            return False
+        if not self._blocked or length_bytes > self._blocked_bytes:
+            self._blocked_bytes = max(length_bytes, 1)
+            self._room = self._usable_room()
+        self._blocked[chunk] = None
+        return True
+
+    def _release_blocked(self) -> None:
+        """Queue the blocked chunks again if a server has gained room. Otherwise drop those that need no repair."""
+        before, self._room = self._room, self._usable_room()
+        if (self._room > before).any():
+            blocked, self._blocked = self._blocked, {}
+            for chunk in reversed(blocked):
+                if chunk in self._waiting:
+                    self._queues[self._place(chunk)].appendleft(chunk)
+        while self._blocked:
+            chunk, _ = self._blocked.popitem()
+            if chunk in self._waiting and self._still_waits(chunk, self._place(chunk)):
+                self._blocked[chunk] = None
+                break
 
     def is_running(self, chunk: int) -> bool:
         """Whether a clone of the chunk is in progress."""
@@ -205,12 +245,13 @@ class RepairPlanner:
                 chunk = queue.popleft()
                 if not self._still_waits(chunk, left):
                     continue
-                looked_at += 1
+                self._blocked.pop(chunk, None)
                 if may_repair(chunk):
                     clone = self._plan(chunk, now_ns)
                 else:
                     self._defer("is being written")
-                if clone is None:
+                if clone is None and chunk not in self._blocked:
+                    looked_at += 1
                     skipped.append(chunk)
             queue.extendleft(reversed(skipped))
             if clone is not None:
@@ -243,7 +284,11 @@ class RepairPlanner:
         for left, queue in enumerate(self._queues):
             while queue:
                 chunk = queue.popleft()
-                if self._still_waits(chunk, left):
+                if not self._still_waits(chunk, left):
+                    continue
+                if self._block(chunk, self._locations.servers(chunk)):
+                    self._defer("no living server beside its replicas has room")
+                else:
                     taken.append((chunk, self._waiting.pop(chunk)))
         return taken
 
@@ -295,6 +340,7 @@ class RepairPlanner:
             target = self._untried_target(self._policy, chunk, holders, self._full_targets(), length_bytes)
         except PlacementImpossible as error:
             self._defer(str(error))
+            self._block(chunk, holders)
             return None
         if self._config.source == "same-rack":
             source = self._source_near(target, chunk, holders)
@@ -326,6 +372,7 @@ class RepairPlanner:
             target = self._untried_target(self._stripe_policy, chunk, beside, busy, length_bytes)
         except PlacementImpossible as error:
             self._defer(str(error))
+            self._block(chunk, beside)
             return None
         source, version = stripe.servers[reads[0]] if reads else target, int(self._chunks.versions[chunk])
         left, queued_ns = stripes.losses_left(chunk), self._waiting.pop(chunk)
