@@ -70,8 +70,9 @@ class Scheduler:
         self._parked: list[Numbers] = []
         self._pause_ns = config.retry_after
         self._retry: Timer | None = None
-        # Groups with a piece on every server that could take one. They wait for a server or a disk, without a timer.
+        # Groups with a piece on every server that could take one. They wait for a server, a disk or a move, not a timer.
         self._blocked: list[Numbers] = []
+        self._moved = 0
         self._wake: Timer | None = None
 
     @property
@@ -226,7 +227,7 @@ class Scheduler:
             holders, found = self.described(groups, np.full(len(groups), -2))
             counts, targets = found[:, 0], np.full((len(groups), a.CHOICES), -1)
             is_possible = (found[:, 3] >= 0) & (counts < self._table.scheme.width)
-            is_blocked = is_possible & self._lack_target(holders, counts)
+            is_blocked = is_possible & self._lack_target(holders, counts, found[:, 1])
             is_possible &= ~is_blocked
             for count in np.flatnonzero(np.bincount(counts[is_possible])).tolist():
                 rows = np.flatnonzero(is_possible & (counts == count))
@@ -245,14 +246,17 @@ class Scheduler:
             self.plan(a.REPAIR, groups, targets, -1)
         self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
 
-    def _lack_target(self, holders: Ints, counts: Ints) -> a.Mask:
-        """Mask of the groups whose first ``counts`` holders include every server that is in service and has a disk."""
-        in_service = self._view.alive & self.accepting & (self._view.capacity_bytes > 0)
-        servers = int(np.count_nonzero(in_service))
-        if servers >= holders.shape[1]:
+    def _lack_target(self, holders: Ints, counts: Ints, sizes: Ints) -> a.Mask:
+        """Mask of the groups whose first ``counts`` holders include every server with a disk that has room for them."""
+        view, table = self._view, self._table
+        free_bytes = np.r_[self.copies.room_bytes - table.arrays.used_bytes[:-1], 0]
+        in_service = view.alive & self.accepting & (view.capacity_bytes > 0)
+        room = np.where(in_service, np.maximum.reduceat(free_bytes, table.first_disk[:-1]), -1)
+        if np.count_nonzero(room >= sizes.max()) >= holders.shape[1]:
             return np.zeros(len(counts), dtype=np.bool_)
         is_holder = np.arange(holders.shape[1]) < counts[:, np.newaxis]
-        lacking: a.Mask = (in_service[holders * is_holder] & is_holder).sum(axis=1) == servers
+        holders_with_room = ((room[holders * is_holder] >= sizes[:, np.newaxis]) & is_holder).sum(axis=1)
+        lacking: a.Mask = holders_with_room == len(room) - np.searchsorted(np.sort(room), sizes)
         return lacking
 
     def plan(self, lane: int, groups: Numbers, targets: Ints, pieces: Ints | int) -> None:
@@ -295,6 +299,9 @@ class Scheduler:
 
     def _end_run(self) -> None:
         sim = self._sim
+        if self._blocked and (moved := self.total(a.DRAIN, a.PIECES) + self.total(a.BALANCE, a.PIECES)) > self._moved:
+            # Moves have freed space.
+            self._parked, self._blocked, self._moved = self._parked + self._blocked, [], moved
         if not self._parked:
             self._pause_ns = self._config.retry_after
         elif self._retry is None or not self._retry.active:
