@@ -146,10 +146,25 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
     each = np.full(BINS, len(strikes) * _DAMAGING.get(fault.kind, 1) / count / BINS)
     source = Source(name, "loss", fault.unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))
     if fault.kind not in _STOPPING:
-        return replace(source, effect="damage") if fault.kind in _DAMAGING else source
+        if fault.kind in _DAMAGING:
+            return replace(source, effect="damage")
+        return replace(source, replace_s=_replace_s(fault, [one.duration_ns for one in strikes]))
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
     down_ns = np.sort([usual_ns if one.duration_ns is None else one.duration_ns for one in strikes])
     return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
+
+
+def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | None:
+    """:attr:`Source.replace_s` of a fault. ``traced_ns``: the times that a trace gives in place of ``replace_after``."""
+    if not hasattr(fault, "replace_after"):
+        return None
+    never = np.full(QUANTILES, np.inf)
+    times_ns: Floats = never if fault.replace_after is None else fault.replace_after.quantiles(middles(TAILED))
+    if any(one is not None for one in traced_ns):
+        usual_ns = np.inf if fault.replace_after is None else fault.replace_after.expected()
+        ordered_ns = np.sort([usual_ns if one is None else one for one in traced_ns])
+        times_ns = ordered_ns[(middles(TAILED) * len(ordered_ns)).astype(np.int64)]
+    return times_ns / SECOND
 
 
 def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, stream: Stream) -> list[Source] | str:
@@ -185,20 +200,24 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         # Pieces of one group are hardly ever damaged by one strike: each disk is a domain of its own.
         each = strikes * (_DAMAGING[kind] * len(chosen) / count)
         return [Source(name, "damage", unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))]
+    replace_s = _replace_s(fault)
     if kind in _DESTROYING:
-        return [source]
+        return [replace(source, replace_s=replace_s)]
     down_ns = np.full(QUANTILES, float(horizon_ns)) if fault.lasting is None else fault.lasting.quantiles(middles(TAILED))
     outage = replace(source, effect="outage", down_s=down_ns / SECOND)
     if kind != "rack-pdu" and not getattr(fault, "not_returning", 0):
         return [outage]
+    if replace_s is not None:
+        # The wait for a replacement starts when the power returns.
+        replace_s = replace_s + down_ns / SECOND
     if kind != "rack-pdu" and fault.not_returning == 1:
-        return [source]
+        return [replace(source, replace_s=replace_s)]
     if is_burst and 1 < len(chosen) < count:
         return "it takes machines of several racks that are drawn anew each time"
     machines = _of_machines(outage, member_of, where)
     if kind == "rack-pdu":
         return [replace(machines, taken=np.maximum(1, (machines.sizes * fault.share + 0.5).astype(np.int64)))]
-    return [replace(machines, effect="loss", taken=None, chance=fault.not_returning), outage]
+    return [replace(machines, effect="loss", taken=None, chance=fault.not_returning, replace_s=replace_s), outage]
 
 
 def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:

@@ -23,7 +23,7 @@ faults:
 
 durability:
   precision: 0.01
-  repair: {time: 1h}
+  repair: {time: 1h, assume_spares: true}
 
 validation:
   source: Closed forms; Cidon et al., "Copysets", USENIX ATC 2013

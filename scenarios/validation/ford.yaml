@@ -26,7 +26,7 @@ faults:
 durability:
   precision: 0.01
   horizon: 100year
-  repair: {time: {kind: exponential, mean: 21.8m}, order: serial}
+  repair: {time: {kind: exponential, mean: 21.8m}, order: serial, assume_spares: true}
 
 validation:
   source: Ford et al., OSDI 2010

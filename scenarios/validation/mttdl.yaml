@@ -26,7 +26,7 @@ durability:
   precision: 0.01
   # The chains know no end, at which a repair would be cut off.
   horizon: 1000year
-  repair: {time: {kind: exponential, mean: 1h}}
+  repair: {time: {kind: exponential, mean: 1h}, assume_spares: true}
 
 validation:
   source: Birth-death chains of one group; Sathiamoorthy et al., VLDB 2013; Huang et al., ATC 2012

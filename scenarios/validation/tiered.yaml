@@ -24,7 +24,7 @@ faults:
 
 durability:
   precision: 0.01
-  repair: {time: {kind: exponential, mean: 6m}}
+  repair: {time: {kind: exponential, mean: 6m}, assume_spares: true}
 
 validation:
   source: Cidon et al., "Tiered Replication", USENIX ATC 2015

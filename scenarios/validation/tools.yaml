@@ -24,7 +24,7 @@ faults:
 
 durability:
   precision: 0.01
-  repair: {time: 1h}
+  repair: {time: 1h, assume_spares: true}
 
 validation:
   source: clyso-nines; HDFS-1094; mlec-sim (SC 2023); Backblaze, erasure-coding-durability; SimEDC (SRDS 2017)
@@ -40,7 +40,7 @@ validation:
         pangu.dataset.bytes: 1MiB
         pangu.scrub: "{every: 168h}"
         faults: "[{kind: disk-sector-error, distribution: {kind: exponential, mean: 9259h}, target: {disk: r0/m0/d0}}, {kind: disk-fail, rate: 0.01%/year, target: {disk: r1/m0/d0}}]"
-        durability: "{horizon: 100year, repair: {time: 1s}}"
+        durability: "{horizon: 100year, repair: {time: 1s, assume_spares: true}}"
       published: "9.017631494e-05"
       source: "1-(ttl/T)(1-exp(-T/ttl)) time-average over scrub interval T; times the 0.01 failures of the disk with the other copy"
     - quantity: "SimEDC disk weibull P fail 10y"
@@ -78,7 +78,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 17MiB
         faults: "[{kind: rack-power-loss, every: 6.5d, duration: 1s, not_returning: 7.2120687e-05, target: {rack: r0}}]"
-        durability: "{horizon: 364d, repair: {time: 1s}}"
+        durability: "{horizon: 364d, repair: {time: 1s, assume_spares: true}}"
       published: "7.353799499e-12"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5), each shard replaced that long after its failure"
@@ -90,7 +90,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 17MiB
         faults: "[{kind: disk-fail, rate: 0.405277%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 6.5d}}"
+        durability: "{horizon: 100year, repair: {time: 6.5d, assume_spares: true}}"
       published: "2.941519800e-11"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25)"
@@ -102,7 +102,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 1MiB
         faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, not_returning: 2.7396885e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s}}"
+        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.002316097e-11"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25), each shard replaced that long after its failure"
@@ -114,7 +114,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 1MiB
         faults: "[{kind: disk-fail, rate: 4.00274%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 0.25d}}"
+        durability: "{horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
       published: "9.006948291e-11"
       source: "3 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25)"
@@ -126,7 +126,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, not_returning: 2.7396885e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s}}"
+        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "2.713969170e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25), each shard replaced that long after its failure"
@@ -138,7 +138,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: disk-fail, rate: 4.00274%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 0.25d}}"
+        durability: "{horizon: 100year, repair: {time: 0.25d, assume_spares: true}}"
       published: "1.085587668e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0)"
@@ -150,7 +150,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: rack-power-loss, every: 1.0d, duration: 1s, not_returning: 4.1095046e-05, target: {rack: r0}}]"
-        durability: "{horizon: 365d, repair: {time: 1s}}"
+        durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.434509650e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0), each shard replaced that long after its failure"
@@ -162,7 +162,7 @@ validation:
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
         faults: "[{kind: disk-fail, rate: 1.50103%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 100year, repair: {time: 1.0d}}"
+        durability: "{horizon: 100year, repair: {time: 1.0d, assume_spares: true}}"
       published: "1.373803860e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "SimEDC PDL 10y intended model (bw_MBps=4)"
@@ -173,7 +173,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 196605s, order: serial}}"
+        durability: "{horizon: 87600h, repair: {time: 196605s, order: serial, assume_spares: true}}"
       published: "0.024667"
       tolerance: {absolute: 0.012}
       source: "an independent simulation of SimEDC's model: 1,500 runs, standard error 0.004"
@@ -236,7 +236,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 78642s, order: serial}}"
+        durability: "{horizon: 87600h, repair: {time: 78642s, order: serial, assume_spares: true}}"
       published: "0.004082647246"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=40)"
@@ -247,7 +247,7 @@ validation:
         pangu.placement: rack-spread
         pangu.dataset.bytes: 13107MiB
         faults: "[{kind: disk-fail, rate: 18.45%/year, target: {disk: '*', mode: all}}]"
-        durability: "{horizon: 87600h, repair: {time: 19660s, order: serial}}"
+        durability: "{horizon: 87600h, repair: {time: 19660s, order: serial, assume_spares: true}}"
       published: "0.0002551654529"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "mlec sim 7+3 nines 2 concurrent (j=2)"
@@ -259,7 +259,7 @@ validation:
         pangu.placement: "{kind: copyset, scatter_width: 9}"
         pangu.dataset.bytes: 4GiB
         faults: "[{kind: disk-fail, rate: 5.133%/year, target: {disk: '*', mode: all}}]"
-        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial}"
+        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial, assume_spares: true}"
       published: "0.01545"
       tolerance: 5.7%
       source: "mlec-sim: 1.811 nines; ten pools of ten disks, AFR 5 %; README, whose standard error is 0.008 nines"
@@ -272,7 +272,7 @@ validation:
         pangu.placement: "{kind: copyset, scatter_width: 9}"
         pangu.dataset.bytes: 4GiB
         faults: "[{kind: disk-fail, rate: 5.133%/year, target: {disk: '*', mode: all}}]"
-        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial}"
+        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial, assume_spares: true}"
       published: "3.979e-05"
       source: "mlec-sim: 4.4 nines; ten pools of ten disks, AFR 5 %; the leading order of its chain"
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
@@ -284,7 +284,7 @@ validation:
         pangu.placement: "{kind: copyset, scatter_width: 9}"
         pangu.dataset.bytes: 4GiB
         faults: "[{kind: disk-fail, rate: 5.133%/year, target: {disk: '*', mode: all}}]"
-        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial}"
+        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial, assume_spares: true}"
       published: "9.594e-08"
       tolerance: 5.7%
       source: "mlec-sim: 7.018 nines; ten pools of ten disks, AFR 5 %; README, whose standard error is 0.008 nines"
@@ -302,7 +302,7 @@ validation:
         pangu.placement: "{kind: copyset, scatter_width: 9}"
         pangu.dataset.bytes: 4GiB
         faults: "[{kind: disk-fail, rate: 5.133%/year, target: {disk: '*', mode: all}}]"
-        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial}"
+        durability.repair: "{time: {kind: exponential, mean: 56.06h}, order: serial, assume_spares: true}"
       published: "9.141e-08"
       source: "mlec-sim: 7.039 nines; ten pools of ten disks, AFR 5 %; the leading order of its chain"
   not_expressed:

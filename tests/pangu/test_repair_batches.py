@@ -53,7 +53,8 @@ def test_bundles_restore_the_same_chunks_in_nearly_the_same_time():
 
 def test_running_bundles_never_take_more_than_the_clusters_slots():
     bench = CellBench(racks=5, per_rack=4, dataset=DATASET, repair={**REPAIR, "bundle": "rack-pair"})
-    for number, server in enumerate((3, 7, 11)):
+    # Two of them share a rack, so that no chunk is on all three disks.
+    for number, server in enumerate((3, 6, 7)):
         bench.at(60 + 7 * number, bench.machine(server).disks[0].fail, "a test")
     most = 0.0
     for second in range(60, 400):

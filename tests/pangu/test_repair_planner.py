@@ -298,3 +298,15 @@ def test_the_target_is_the_first_of_all_in_order_of_clones_and_use(seed: int, mo
     right = next(server for server in in_order if made.view.rack[server] not in made.view.rack[[0, 40]])
     nobody = np.zeros(made.view.count, dtype=np.bool_)
     assert made._least_used(made._policy, (0, 40), nobody, 10) == right
+
+
+def test_blocked_chunks_wait_for_a_server_and_do_not_hold_up_others():
+    made = planner([(0, 1)] * 100 + [(0, 2)], racks=(1, 1, 1, 1))
+    made.view.alive[3] = made.view.accepting[2] = False
+    made.add(range(101), 0)
+    assert [clone.chunk for clone in started(made)] == [100]
+    attempts = dict(made.put_off)
+    assert not started(made)
+    assert (made.put_off, made.queued_count) == (attempts, 100)
+    made.view.alive[3] = True
+    assert [(clone.chunk, clone.target) for clone in started(made)] == [(0, 3), (1, 3)]

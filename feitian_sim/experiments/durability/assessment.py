@@ -8,7 +8,7 @@ repaired early.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property, partial
 
@@ -21,15 +21,16 @@ from feitian_sim.faults.cluster_names import machine_of, places
 from feitian_sim.faults.disks import DiskFail
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.machines import MachineLoss
-from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation
+from feitian_sim.kernel import SECOND, YEAR, ScenarioError, Simulation, Stream
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.kernel.distributions import Exponential
 from feitian_sim.pangu.batched.group_table import GroupTable
+from feitian_sim.pangu.durability.blocked import BlockedRepair, Spares
 from feitian_sim.pangu.durability.config import DurabilityConfig, Method
 from feitian_sim.pangu.durability.counting import counted_losses
 from feitian_sim.pangu.durability.cycles import biased_losses
 from feitian_sim.pangu.durability.estimates import Amount, Degenerate, Losses
-from feitian_sim.pangu.durability.sources import BINS, TAILED, Span
+from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, Span
 from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, judged, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
@@ -45,8 +46,12 @@ Floats = npt.NDArray[np.float64]
 _REPAIRS_IN_HORIZON = 10
 #: The share of the time in which repairs may run, for their waits to be those of a single failure.
 _BUSIEST = 0.3
-#: A probe ends after this time; a piece that is not repaired by then counts as never repaired.
-_PROBE_NS = YEAR // 12
+#: A probe ends after the first time, or the second if repairs are still open. Later ones count as never done.
+_PROBES_NS = (YEAR // 12, YEAR)
+#: A note reports blocked repair from this share of the incidents on.
+_NOTABLE = 0.01
+#: With fewer spare servers than this, a note says that operations may change their number.
+_FEW_SPARES = 8
 #: The share by which chance may fill a server more than the mean before a note says so.
 _UNEVEN = 0.1
 #: Group tables in memory at once: the first, the last, and that of a run.
@@ -87,6 +92,16 @@ class Assessment:
         #: What a reader must know of how the scenario was taken.
         self.notes = [*changes, *self.runs.left_out, *(one.message for one in loaded.warnings), *self._uneven()]
         self.table = self._table(self.runs.layout.disks)
+        disk_bytes = [disk.capacity_bytes for machine in self.runs.datacenter.machines for disk in machine.disks]
+        server_of = self.runs.layout.server_of.astype(np.int64)
+        self._spares = Spares(self.table, server_of, np.array(disk_bytes) * self.runs.layout.view.alive[server_of])
+        # The share of the incidents that blocked repair causes, by the method that finds the largest.
+        self._blocked_share = 0.0
+        if scenario.operations and self._spares.count < _FEW_SPARES:
+            self.notes.append(
+                f"counting and failure biasing take the {self._spares.count} spare servers of the start for the whole "
+                "horizon, whatever the operations add or remove"
+            )
 
     def _uneven(self) -> list[str]:
         """The note for a dataset so small that chance fills one server much more than the others."""
@@ -140,7 +155,11 @@ class Assessment:
             waits = measured_waits(table, sources, probe, scrub_s, self._stream.child("probes"))
         for source, quantiles in zip(sources, waits.quantiles_s[:, 0], strict=True):
             usual_s = float(quantiles[np.searchsorted(waits.cells, 0.5)])
-            if source.effect == "loss" and math.inf > usual_s > self.horizon_s / _REPAIRS_IN_HORIZON:
+            if self._spares.is_tight and self._spares.takes_servers(source) and not self._assumes_spares:
+                # The wait is mostly that for the replacement, which a strike at a fixed time need not see end.
+                usual_s = 0.0 if source.times_s else usual_s + min(source.mean_replace_s, YEAR / SECOND)
+            is_short = self.horizon_ns < YEAR and math.inf > usual_s > self.horizon_s / _REPAIRS_IN_HORIZON
+            if source.effect == "loss" and is_short:
                 raise ScenarioError(
                     f"the horizon of {self.horizon_s / 3600:.3g} hours is too short for figures of a year: a repair "
                     f"after {source.name} takes {usual_s / 3600:.3g} hours, and no method serves below "
@@ -152,19 +171,47 @@ class Assessment:
     def _disk_names(self) -> tuple[str, ...]:
         return places(self.scenario.cluster, {}).disks
 
-    def _probe(self, table: GroupTable | None, disks: Ints, as_machines: bool) -> tuple[Ints, Ints, Floats]:
+    def _probe(self, table: GroupTable | None, disks: Ints, source: Source) -> tuple[Ints, Ints, Floats]:
         raise_if_requested()
         names = [self._disk_names[disk] for disk in disks.tolist()]
-        fault: Fault
-        if as_machines:
-            target = {"machine": list(dict.fromkeys(map(machine_of, names))), "mode": "all"}
-            fault = MachineLoss.model_validate({"kind": "machine-loss", "at": "0s", "target": target})
+        kind: type[DiskFail | MachineLoss] = DiskFail
+        keys: dict[str, object] = {"kind": "disk-fail", "at": "0s"}
+        if source.unit != "disk":
+            kind, keys["kind"], names = MachineLoss, "machine-loss", list(dict.fromkeys(map(machine_of, names)))
+        parts: list[tuple[list[str], str | None]]
+        if self._spares.takes_servers(source):
+            # Servers beyond the spare ones are replaced at once: their wait for a replacement is blocked repair.
+            parts = [(names[: self._spares.count], None), (names[self._spares.count :], "1s")]
         else:
-            fault = DiskFail.model_validate({"kind": "disk-fail", "at": "0s", "target": {"disk": names, "mode": "all"}})
-        repairs = self.runs.simulate(0, (fault,), min(self.horizon_ns, _PROBE_NS), keep_repairs=True, table=table).repairs
+            parts = [(names, None if source.mean_replace_s == math.inf else f"{max(1, round(source.mean_replace_s))}s")]
+        faults: list[Fault] = [
+            kind.model_validate({**keys, "replace_after": after, "target": {kind.unit: some, "mode": "all"}})
+            for some, after in parts
+            if some
+        ]
+        for probe_ns in _PROBES_NS:
+            outcome = self.runs.simulate(0, faults, min(self.horizon_ns, probe_ns), keep_repairs=True, table=table)
+            if not outcome.open_repairs:
+                break
+        repairs = outcome.repairs
         assert repairs is not None
         groups, missing, times_ns = repairs
         return groups, missing, times_ns / SECOND
+
+    @property
+    def _assumes_spares(self) -> bool:
+        return self.config.repair is not None and self.config.repair.assume_spares
+
+    @cached_property
+    def _blocked(self) -> BlockedRepair | None:
+        """The model of blocked repair; None where the scenario assumes that every repair finds a target."""
+        if self._assumes_spares:
+            return None
+        return BlockedRepair(self.table, self._spares, self.faults.sources, self.waits, self.horizon_s)
+
+    @cached_property
+    def _unblocked_waits(self) -> Waits:
+        return self.waits if self._blocked is None else self._blocked.unblocked_waits
 
     # --- the methods ------------------------------------------------------------------------------
 
@@ -179,9 +226,20 @@ class Assessment:
         # Failures that meet a running repair wait longer than a probe, at each level.
         doubt = self.waits.uncertainty + self._busy_ratio * (self.table.scheme.fewest_fatal - 1) if uses_waits else 0.0
         findings = judged(findings, self._closed_form(), doubt)
+        if self._blocked_share >= _NOTABLE and (note := self._blocked_note()) not in self.notes:
+            self.notes.append(note)
         wanted = self.config.method
         answer = best(findings if wanted == "auto" else {key: one for key, one in findings.items() if key == wanted})
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
+
+    def _blocked_note(self) -> str:
+        assert self._blocked is not None
+        spares = self._spares
+        return (
+            f"the data needs {spares.needed} of the {len(spares.servers)} servers. With fewer, repairs wait for a "
+            f"replacement (replace_after): that is {self._blocked.blocked_ratio:.2g} of the time, and causes "
+            f"{self._blocked_share:.0%} of the incidents"
+        )
 
     def _finding(self, method: Method) -> Finding:
         if method == "plain":
@@ -190,24 +248,48 @@ class Assessment:
             return Finding(method, plain_losses(self.outcomes), left_out=_delays(self.faults.ignored))
         if self.faults.unfollowed:
             return Finding(method, None, f"it cannot follow {', '.join(self.faults.unfollowed)}")
-        sources, waits = self.faults.sources, self.waits
         self._tell(NAMES[method])
-        total, left_out = Losses(), ""
+        total, omitted = Losses(), dict[str, None]()
+
+        def estimate(span: Span, table: PieceTable, sources: Sequence[Source], waits: Waits, stream: Stream) -> Losses:
+            raise_if_requested()
+            if method == "biasing":
+                return biased_losses(table, sources, waits, span, self.config, stream)
+            losses, left_out = counted_losses(table, sources, waits, span, self.config.precision, stream)
+            omitted.update(dict.fromkeys(left_out.split(", ")))
+            return losses
+
         try:
             self._check_independence()
             for table, span in self._spans():
-                raise_if_requested()
                 stream = self._stream.child(f"{method} {span.first}")
-                if method == "counting":
-                    losses, left_out = counted_losses(table, sources, waits, span, self.config.precision, stream)
-                else:
-                    losses = biased_losses(table, sources, waits, span, self.config, stream)
-                total += losses
+                total += estimate(span, table, self.faults.sources, self._unblocked_waits, stream)
+            if self._blocked is not None:
+                unblocked = total.incidents.value
+                # One stream for both methods, so that they take the same servers to be out.
+                total = self._blocked.total(total, partial(estimate, Span(self.horizon_s)), self._stream.child("blocked"))
+                if total.incidents.value > unblocked:
+                    self._blocked_share = max(self._blocked_share, 1 - unblocked / total.incidents.value)
         except Degenerate as error:
             return Finding(method, None, str(error))
         delays = _delays((*self.faults.delaying, *self.faults.ignored))
         bursts = f"the bursts in the trace of {', '.join(self.faults.traced)}" if self.faults.traced else ""
-        return Finding(method, total, left_out=", ".join(filter(None, (left_out, delays, bursts, self._stuck()))))
+        left_out = (*omitted, delays, bursts, self._stuck(), self._shared_racks())
+        return Finding(method, total, left_out=", ".join(filter(None, left_out)))
+
+    def _shared_racks(self) -> str:
+        """The caveat for lost racks whose pieces are restored on racks that have one already; empty if none are."""
+        racks, width = self.runs.layout.view.rack, self.table.scheme.width
+        count = len(np.unique(racks[self._spares.servers]))
+        loses_racks = any(one.unit == "rack" and one.effect == "loss" and not one.times_s for one in self.faults.sources)
+        if (
+            self._assumes_spares
+            or not loses_racks
+            or not width <= count <= width + 1
+            or count == len(self._spares.servers)
+        ):
+            return ""
+        return f"that repairs put two pieces on one rack while fewer than {width} racks are left"
 
     def _stuck(self) -> str:
         """The words for repairs that wait at the end of every run more surely than chance explains; empty if none do."""
@@ -217,7 +299,10 @@ class Assessment:
             for source in self.faults.sources
             if source.times_s
         )
-        if not waiting or ends_in_repair or self._busy_ratio ** len(self.outcomes) > 0.05:
+        if not waiting or ends_in_repair:
+            return ""
+        blocked_ratio = self._blocked.blocked_ratio if self._blocked is not None and self._blocked_share else 0.0
+        if (self._busy_ratio + blocked_ratio) ** len(self.outcomes) > 0.05:
             return ""
         return f"that repairs are stuck ({waiting:,} or more wait at the end of each run: is there room for them?)"
 
@@ -242,12 +327,13 @@ class Assessment:
     @cached_property
     def _busy_ratio(self) -> float:
         """The share of the time in which a repair runs; 0 where repair times are stated, as they are then fixed."""
+        return self._busy_ratio_of(self.waits)
+
+    def _busy_ratio_of(self, waits: Waits) -> float:
         if self.config.repair is not None:
             return 0.0
         busy_s = 0.0
-        for source, quantiles, known_s in zip(
-            self.faults.sources, self.waits.quantiles_s, self.waits.known_s, strict=True
-        ):
+        for source, quantiles, known_s in zip(self.faults.sources, waits.quantiles_s, waits.known_s, strict=True):
             if source.effect == "damage" or source.times_s or not np.isfinite(quantiles[0]).any():
                 continue
             repaired = (
@@ -257,12 +343,13 @@ class Assessment:
             )
             strikes = float(source.strikes.sum()) * len(source.sizes) * repaired
             # The last piece of a repair waits about twice as long as the mean one.
-            busy_s += strikes * 2 * (float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
+            busy_s += strikes * 2 * max(0.0, float(quantiles[0][np.isfinite(quantiles[0])].mean()) - known_s)
         return busy_s / self.horizon_s
 
     def _check_independence(self) -> None:
         """Raises Degenerate where cycles disturb each other."""
-        if self._busy_ratio > _BUSIEST:
+        # Without a spare server, refills that overlap are part of the deficit, as long as they keep up.
+        if self._busy_ratio_of(self._unblocked_waits) > _BUSIEST or self._busy_ratio > 1:
             raise Degenerate(f"repairs run {self._busy_ratio:.0%} of the time, so that failures wait for each other")
         strikes: dict[tuple[float, str], float] = {}
         for source, quantiles in zip(self.faults.sources, self.waits.quantiles_s, strict=True):
@@ -282,6 +369,9 @@ class Assessment:
         """Lost groups by the Markov chain, where lives and repairs are exponential and all pieces alike."""
         repair, scheme, sources = self.config.repair, self.table.scheme, self.faults.sources
         if repair is None or not isinstance(repair.time, Exponential) or isinstance(scheme, LocalReconstruction):
+            return None
+        if self._blocked_share:
+            # The chain assumes that every repair finds a target.
             return None
         strikes = sum(float(source.strikes.sum()) for source in sources)
         for source in sources:

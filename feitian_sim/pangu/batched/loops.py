@@ -245,12 +245,19 @@ def write_index(t: Table, disk: int, groups: Numbers) -> None:
 
 @_compiled
 def deal(
-    t: Table, first: int, servers: Numbers, ranks: Numbers, first_disk: Numbers, ends: Floats, room_bytes: Ints, dealt: Ints
+    t: Table,
+    first: int,
+    servers: Numbers,
+    ranks: Numbers,
+    first_disk: Numbers,
+    ends: Floats,
+    room_bytes: Ints,
+    dealt: Ints,
 ) -> int:
     """Put the groups from ``first`` on onto the disks of their servers, by the rule of :mod:`..placement.disks`.
 
-    ``ranks``: those of the placement groups, or no rows. ``ends``: the boundaries of all disks. ``dealt``: the pieces that
-    each server has got so far. Returns a server without room, or -1.
+    ``ranks``: those of the placement groups, or no rows. ``ends``: the boundaries of all disks. ``dealt``: the pieces
+    that each server has got so far. Returns a server without room, or -1.
     """
     for row in range(len(servers)):
         for piece in range(servers.shape[1]):

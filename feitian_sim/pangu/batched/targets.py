@@ -53,6 +53,9 @@ class Targets:
             self._try(holders, targets, self._near(free, holders))
         if self._config.spread == "even":
             self._try(holders, targets, self._in_turn(free, len(holders)))
+            if len(free) < 2 * holders.shape[1]:
+                # Most servers have a piece already, so proposals in turn often miss the few others.
+                self._try(holders, targets, lambda _, rows, __: self._any_other(free, holders[rows]))
         self.received += np.bincount(targets[targets >= 0], minlength=self._view.count)
         left = np.flatnonzero(targets < 0)
         # The second choice needs to know of the clones before it.
@@ -168,6 +171,12 @@ class Targets:
             return proposed
 
         return propose
+
+    def _any_other(self, free: Ints, holders: Ints) -> Ints:
+        """For each row of ``holders`` a uniform draw among the other ``free`` servers; a holder if there is none."""
+        is_holder = (holders[:, :, np.newaxis] == free).any(axis=1)
+        drawn: Ints = free[np.argmin(self._stream.uniforms(is_holder.size).reshape(is_holder.shape) + is_holder, axis=1)]
+        return drawn
 
     def _near(self, free: Ints, holders: Ints) -> Callable[[int, Ints, Ints], Ints]:
         """Proposes any server on the rack of a holder; the holder itself, which is refused, where the rack has none."""

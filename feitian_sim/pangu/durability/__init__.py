@@ -9,8 +9,9 @@ Three methods estimate the same :class:`.estimates.Losses`:
   with further failures made likely, and weighs each cycle by its likelihood ratio.
 
 The last two take the faults of the scenario as :mod:`.sources`, and the time that a repair takes as :mod:`.waits`, which
-are measured in the simulation. :mod:`.incidents` counts how many groups are lost together. :mod:`.verdict` checks the
-methods against each other and against closed forms, and refuses what cannot be believed.
+are measured in the simulation. :mod:`.blocked` adds the losses while repairs have no target and wait for a replacement.
+:mod:`.incidents` counts how many groups are lost together. :mod:`.verdict` checks the methods against each other and
+against closed forms, and refuses what cannot be believed.
 
 A *group* is the replicas of a chunk or the pieces of a stripe. An *incident* is a failure that destroys any data. Times
 are seconds. The package is pure: it has no clock and draws from the streams that it is given.

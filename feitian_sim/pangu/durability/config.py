@@ -15,13 +15,19 @@ class StatedRepair(StrictModel):
     """A repair time that is stated, as in Markov models and calculators. All data of a failed device returns at once."""
 
     time: DurationDistribution = Field(
-        description="From a failure to the end of its repair: a time or a distribution; no default.",
+        description="From a failure to the end of a repair that has a target: a time or a distribution; no default.",
         examples=["6.5d", {"kind": "exponential", "mean": "1h"}],
     )
     order: Literal["parallel", "serial"] = Field(
         default="parallel",
         description="Whether the missing pieces of a group are repaired at the same time, or one after the other; "
         "default parallel. Source: the usual Markov model of a group of replicas.",
+    )
+    assume_spares: bool = Field(
+        default=False,
+        description="Whether every repair finds a target, as Markov models and calculators assume, so that replace_after "
+        "has no effect; default false: without a spare server a repair waits for the replacement. Source: the "
+        "simulation does so.",
     )
 
 

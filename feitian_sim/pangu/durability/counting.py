@@ -99,7 +99,7 @@ def burst_losses(table: PieceTable, source: Source, precision: float, stream: St
     if not chances.any():
         return Losses()
     groups = Amount.exact(table.groups * float(chances.sum()))
-    chunks = math.fsum(chance * _mean_chunks_lost(scheme, count) for count, chance in zip(counts, chances, strict=True))
+    chunks = math.fsum(chance * scheme.mean_chunks_lost(count) for count, chance in zip(counts, chances, strict=True))
     sums = np.cumsum(chances)
 
     def draw() -> Episode:
@@ -146,11 +146,6 @@ def _fatal_first(scheme: Redundancy, count: int, stream: Stream) -> Ints:
             return order
 
 
-def _mean_chunks_lost(scheme: Redundancy, count: int) -> float:
-    """Chunks that are lost with a fatal set of ``count`` pieces, on average."""
-    return scheme.data_count * scheme.losing_sets(count) / scheme.fatal_sets(count)
-
-
 # --- overlaps -------------------------------------------------------------------------------------
 
 
@@ -177,7 +172,7 @@ def _overlaps(
             each = exposure * strikes / span.bin_s
             found = orders * repeat * span.bin_s * table.groups * integral.of(each, pieces / pieces.sum(), count)
             groups += found
-            chunks += found * _mean_chunks_lost(scheme, count)
+            chunks += found * scheme.mean_chunks_lost(count)
             missing = max(missing, integral.missing_ratio(each))
     next_order = scheme.width * scheme.fewest_fatal * missing
     if next_order > _NEXT_ORDER:

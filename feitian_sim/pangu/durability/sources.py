@@ -62,11 +62,18 @@ class Source:
     down_s: Floats | None = None
     #: The times of its strikes, if they are fixed and not random.
     times_s: tuple[float, ...] = ()
+    #: Quantiles of the time until a lost member is replaced, as ``down_s``; infinite for never, None for at once.
+    replace_s: Floats | None = None
 
     @cached_property
     def sizes(self) -> Ints:
         """Members of each domain."""
         return np.bincount(self.domain)
+
+    @property
+    def mean_replace_s(self) -> float:
+        """The mean time until a lost member is replaced; infinite for never."""
+        return 0.0 if self.replace_s is None else float((self.replace_s * np.diff(TAILED)).sum())
 
     @property
     def is_single(self) -> bool:

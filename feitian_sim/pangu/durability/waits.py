@@ -24,9 +24,9 @@ from feitian_sim.pangu.durability.table import PieceTable
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 
-#: Lets disks fail at one instant, as whole machines if the flag is set, and repairs them. For each restored piece it
+#: Lets disks fail at one instant, as a strike of the source would, and repairs them. For each restored piece it
 #: gives the group, the pieces that it missed just before, and the seconds since the failure. The table stays as it was.
-Probe = Callable[[Ints, bool], tuple[Ints, Ints, Floats]]
+Probe = Callable[[Ints, Source], tuple[Ints, Ints, Floats]]
 
 #: Probes of each source and level: at least, at most, and the standard error of the mean wait at which they end.
 _FEWEST, _MOST, _PRECISE = 3, 24, 0.03
@@ -82,13 +82,14 @@ def measured_waits(table: PieceTable, sources: Sequence[Source], probe: Probe, s
     levels = max(1, table.scheme.width - table.scheme.data_count)
     quantiles = np.empty((len(sources), levels, QUANTILES))
     known, errors = np.full(len(sources), math.inf), np.zeros((len(sources), levels))
-    alike: dict[tuple[str, bytes, bytes], int] = {}
+    alike: dict[tuple[str, bytes, bytes, float], int] = {}
     for number, source in enumerate(sources):
         if source.effect == "damage":
             quantiles[number] = scrub_s * middles(EVEN)
             continue
         amounts = np.array(source.chance) if source.taken is None else source.taken
-        first = alike.setdefault((source.unit, source.member.tobytes(), amounts.tobytes()), number)
+        replace_s = source.mean_replace_s if source.unit == "disk" else 0.0
+        first = alike.setdefault((source.unit, source.member.tobytes(), amounts.tobytes(), replace_s), number)
         if first != number:
             quantiles[number], known[number] = quantiles[first], known[first]
             continue
@@ -112,7 +113,7 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
         failed = _strike(table, source, group, level, stream)
         if failed is None:
             continue
-        groups, missing, waits_s = probe(failed, source.unit != "disk")
+        groups, missing, waits_s = probe(failed, source)
         there = missing == level
         if (groups[there] == group).any():
             probes.append(np.sort(waits_s[there])[(middles(EVEN) * there.sum()).astype(np.int64)])

@@ -28,8 +28,10 @@ def position(server: Any, rank: Any, disks: Any) -> Any:
     word = (server * 0x3C6EF35F + round_number) & 0xFFFFFFFF
     word = (word ^ word >> 16) * 0x21F0AAAD & 0xFFFFFFFF
     word = (word ^ word >> 15) * 0x735A2D97 & 0xFFFFFFFF
-    point = (rank - round_number * disks + 0.5) / disks + (round_number > 0) * (word ^ word >> 15) / 2.0**32
-    return point - (point >= 1)
+    slot = (rank + (round_number > 0) * (word ^ word >> 15)) % disks
+    # Within its slot a piece moves on by the golden ratio in each round, which fills unequal disks evenly too.
+    offset = (round_number + server * 0x10001 & 0x7FFFFFFF) * 0x9E3779B9 & 0xFFFFFFFF
+    return (slot + (offset + 0.5) / 2.0**32) / disks
 
 
 def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:

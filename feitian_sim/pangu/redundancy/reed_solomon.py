@@ -95,3 +95,26 @@ class ReedSolomon(_AnyPieces):
     def data_count(self) -> int:
         """Chunks of data in a group."""
         return self.k
+
+
+@dataclass(frozen=True)
+class Punctured(_AnyPieces):
+    """The remaining ``pieces`` of groups that lack some, of which ``tolerated`` more may be lost; possibly none."""
+
+    pieces: int
+    tolerated: int
+
+    @property
+    def name(self) -> str:
+        """A description; no scenario can name this scheme."""
+        return f"{self.data_count} of {self.pieces}"
+
+    @property
+    def width(self) -> int:
+        """Pieces of a group."""
+        return self.pieces
+
+    @property
+    def data_count(self) -> int:
+        """Pieces that must survive."""
+        return self.pieces - self.tolerated

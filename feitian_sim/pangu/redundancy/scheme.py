@@ -92,6 +92,10 @@ class Redundancy(ABC):
     def losing_sets(self, losses: int) -> int:
         """How many of the sets of so many pieces lose one given chunk of data."""
 
+    def mean_chunks_lost(self, losses: int) -> float:
+        """Chunks of data that are lost with a fatal set of so many pieces, on average."""
+        return self.data_count * self.losing_sets(losses) / self.fatal_sets(losses)
+
     def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:
         """For each mask, the chunks of data that are missing and cannot be rebuilt."""
         lost = np.zeros(missing.shape, dtype=np.int8)

@@ -1,0 +1,372 @@
+"""Blocked repair: the losses of a cluster that has too few servers left to restore its pieces.
+
+A repair accepts any living server that has room and no piece of the group. So a cluster has *s* spare servers: those that
+it can lose and still hold every piece. With s + d servers out, the pieces of d of them cannot be restored. That is the
+*deficit*. A lost server is out until it is replaced and refilled. A server in a long outage takes a spare too, but its
+pieces are not destroyed.
+
+Servers fail independently, so the distribution of the deficit at any time follows from the sources, whatever the
+distribution of the replacement time (an M/G/infinity queue). At deficit d the cluster loses data as one whose groups have
+d pieces fewer. Counting and failure biasing estimate these losses, and each deficit is weighted by its share of the time.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import cached_property
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.kernel import Stream
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.pangu.durability.estimates import Degenerate, Floats, Losses
+from feitian_sim.pangu.durability.sources import BINS, TAILED, Source, middles
+from feitian_sim.pangu.durability.table import PieceTable
+from feitian_sim.pangu.durability.waits import Waits
+from feitian_sim.pangu.placement.disks import disks_by_rank
+from feitian_sim.pangu.placement.mixing import row_hashes
+from feitian_sim.pangu.redundancy import Redundancy
+from feitian_sim.pangu.redundancy.reed_solomon import Punctured
+
+Ints = npt.NDArray[np.int64]
+#: A method: the losses of a table within the whole horizon.
+Estimator = Callable[[PieceTable, Sequence[Source], Waits, Stream], Losses]
+
+#: Times at which the deficit is evaluated, and parts into which the distribution of a server's absence is cut.
+_TIMES, _PARTS = 128, 64
+#: Probabilities below this are dropped.
+_TINY = 1e-40
+#: A term is left out if it cannot add this share to the losses.
+_NEGLIGIBLE = 1e-3
+#: The share of the incidents that strikes at fixed times may add by meeting a deficit.
+_TOLERATED = 0.05
+#: The error of taking the deficit as constant during an overlap of other failures, as a share. Source: own comparison
+#: with plain simulation (tests/cases/test_durability.py).
+_MODEL_ERROR = 0.2
+
+
+class Spares:
+    """The servers that a cluster can spare. ``server_of`` and ``disk_bytes`` are by disk; 0 bytes if not in service."""
+
+    def __init__(self, table: PieceTable, server_of: Ints, disk_bytes: Ints) -> None:
+        self.server_of, self.disk_bytes = server_of, disk_bytes
+        capacity = np.bincount(server_of, weights=disk_bytes)
+        #: The servers in service, and the disks of every server.
+        self.servers, self.disks = np.flatnonzero(capacity), np.bincount(server_of)
+        width, column_bytes = table.scheme.width, table.mean_length * table.groups
+        # A server holds at most one piece of each group.
+        needed = width * column_bytes / float(np.minimum(capacity[self.servers], column_bytes).mean())
+        #: The fewest servers that can hold every piece, and the others.
+        self.needed = min(max(width, math.ceil(needed - 1e-9)), len(self.servers))
+        self.count = len(self.servers) - self.needed
+        #: The share of a further server's pieces for which there is no room.
+        self.shortfall_ratio = min(1.0, needed - (self.needed - 1))
+        #: Whether every group is on every server, so that no lost server is repaired before its replacement.
+        self.is_tight = len(self.servers) == width
+        # The disks that each server can lose and still hold its share, once the spares are used up.
+        share_ratio = width * column_bytes / self.needed / np.maximum(capacity, 1)
+        self.spare_disks: Ints = np.maximum(self.disks * (1 - share_ratio), 0).astype(np.int64)
+
+    def takes_servers(self, source: Source) -> bool:
+        """Whether the members of a source are whole servers. A server's only disk stands for the server."""
+        return source.unit != "disk" or bool((self.disks[self.server_of[source.member >= 0]] == 1).all())
+
+
+@dataclass(frozen=True, slots=True)
+class _Absence:
+    """How long a strike of a source keeps its members out: ``seconds`` with probability ``shares``."""
+
+    source: Source
+    seconds: Floats
+    shares: Floats
+
+
+class BlockedRepair:
+    """The deficit of one cluster over a horizon, and its losses. ``waits``: those of repairs that have a target."""
+
+    def __init__(
+        self, table: PieceTable, spares: Spares, sources: Sequence[Source], waits: Waits, horizon_s: float
+    ) -> None:
+        self._table, self._spares, self._sources, self._waits = table, spares, sources, waits
+        self._horizon_s = horizon_s
+
+    @property
+    def unblocked_waits(self) -> Waits:
+        """The waits for the losses without a deficit."""
+        return self._without_servers() if self._spares.is_tight else self._waits
+
+    @property
+    def blocked_ratio(self) -> float:
+        """The share of the horizon with a deficit."""
+        return float(self._deficits[0][1:].sum())
+
+    def total(self, unblocked: Losses, estimator: Estimator, stream: Stream) -> Losses:
+        """``unblocked`` and the losses at every deficit. Raises :class:`Degenerate`."""
+        scheme, total = self._table.scheme, unblocked
+        numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
+        sources = [self._sources[number] for number in numbers]
+        strikes = sum(float(one.strikes.sum()) * len(one.sizes) for one in sources if one.effect != "outage")
+        for fatal, share in _thresholds(scheme):
+            for deficit in reversed(range(0 if self._spares.count and self._are_disks_blocked else 1, fatal)):
+                # With more servers than pieces, a larger deficit need not have destroyed every group.
+                is_last = deficit == fatal - 1 and self._spares.needed > scheme.width
+                any_group, each_group = (
+                    float(one[deficit : None if is_last else deficit + 1].sum()) for one in self._deficits
+                )
+                if any_group * strikes <= _NEGLIGIBLE * min(
+                    total.incidents.value, total.groups.value / self._table.groups
+                ):
+                    continue
+                own = stream.child(f"deficit {deficit} of {fatal}")
+                table, scale = self._punctured(deficit, fatal, own)
+                found = estimator(table, sources, self._blocked_waits(numbers, table.scheme), own)
+                together = found.groups.value / found.incidents.value if found.incidents.value else 1.0
+                any_fatal = 1.0 if share >= 1 else 1 - steady.power(1 - share, max(together, 1.0))
+                # In a full cluster the table still has the spare servers, each of which would cause incidents of its own.
+                servers = len(self._spares.servers) if self._spares.needed > scheme.width else scheme.width
+                fewer = math.prod([(self._spares.needed - deficit) / (servers - deficit)] * (fatal - deficit))
+                throughout = found.incidents * (any_fatal * min(scale, 1.0) * (fewer + (1 - fewer) / max(together, 1.0)))
+                incidents = throughout * any_group
+                hazard = incidents * (1 / self._incidents_per_episode(deficit, throughout.value))
+                weight = each_group * share * scale
+                chunks = scheme.mean_chunks_lost(fatal) / table.scheme.mean_chunks_lost(fatal - deficit)
+                blocked = Losses(incidents, hazard, found.groups * weight, found.size_bytes * (weight * chunks))
+                total += blocked.widened(_MODEL_ERROR)
+        for source in self._sources:
+            if source.times_s and source.effect != "outage":
+                times_s = np.array(source.times_s[:: -(-len(source.times_s) // _TIMES)])
+                met = float(self._deficit_at(times_s, for_any_group=True)[:, 1:].sum(axis=1).mean()) * len(source.times_s)
+                if met > _TOLERATED * total.incidents.value:
+                    raise Degenerate(f"{source.name} strikes at a fixed time while repairs may wait for a replacement")
+        return total
+
+    def _incidents_per_episode(self, deficit: int, throughout: float) -> float:
+        """The mean number of incidents in a period at this deficit that has any. They count once in P(any loss).
+
+        ``throughout``: the incidents of a whole horizon at this deficit. The loss of a further server ends the period.
+        """
+        spares, rate, out_s = self._spares, 0.0, 0.0
+        for absence in self._absences(for_any_group=True):
+            source = absence.source
+            if source.effect == "loss" and spares.takes_servers(source):
+                strikes = float(source.strikes.sum()) * len(source.sizes)
+                rate += strikes
+                out_s += strikes * float((absence.seconds * absence.shares).sum())
+        if not rate:
+            return 1.0
+        others = max(0.0, throughout - rate * (spares.needed - deficit) / len(spares.servers))
+        # The period ends when the first of the absent servers is back.
+        return 1 + others * out_s / rate / (spares.count + deficit) / self._horizon_s
+
+    # The cluster at a deficit
+
+    def _without_servers(self) -> Waits:
+        """The waits in which lost servers count as repaired at once, because the deficit accounts for them."""
+        quantiles = self._waits.quantiles_s.copy()
+        for source, levels in zip(self._sources, quantiles, strict=True):
+            if source.effect == "loss" and self._spares.takes_servers(source):
+                # Levels that lazy repair leaves alone stay as they are.
+                levels[np.isfinite(levels[:, 0])] = 0.0
+        return replace(self._waits, quantiles_s=quantiles)
+
+    @cached_property
+    def _are_disks_blocked(self) -> bool:
+        """Whether the pieces of a failed disk find no room, once the spare servers are used up."""
+        spares = self._spares
+        has_several = spares.disks[spares.servers] > 1
+        return bool((has_several & (spares.spare_disks[spares.servers] == 0)).any())
+
+    def _blocked_waits(self, numbers: list[int], scheme: Redundancy) -> Waits:
+        """The waits of the sources with these numbers at a deficit."""
+        waits = self._without_servers()
+        is_full = self._are_disks_blocked or self._spares.needed > self._table.scheme.width
+        for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
+            if is_full and source.replace_s is not None and not self._spares.takes_servers(source):
+                levels[:] = np.maximum(levels, source.replace_s[np.searchsorted(TAILED, middles(waits.cells)) - 1])
+        return replace(
+            waits,
+            quantiles_s=waits.quantiles_s[numbers],
+            known_s=waits.known_s[numbers],
+            # Where the first failure is fatal, no group is repaired before another.
+            is_shared=waits.is_shared or scheme.fewest_fatal == 1,
+        )
+
+    @cached_property
+    def _strikes_by_server(self) -> Floats:
+        """Expected losses of each server in the horizon, roughly: it only ranks the servers."""
+        by_disk = np.zeros(self._table.disk_count)
+        for source in self._sources:
+            if source.effect == "loss" and self._spares.takes_servers(source):
+                by_disk += (source.member >= 0) * float(source.strikes.sum())
+        return np.bincount(self._spares.server_of, weights=by_disk) / np.maximum(self._spares.disks, 1)
+
+    def _likeliest_first(self, servers: Ints, stream: Stream) -> Ints:
+        return servers[np.lexsort((stream.uniforms(len(servers)), -self._strikes_by_server[servers].round(12)))]
+
+    def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
+        """The groups that lack ``deficit`` pieces, without these; and by what their number must be scaled."""
+        table, spares, width = self._table, self._spares, self._table.scheme.width
+        disks = table.disks
+        if spares.count and spares.needed == width:
+            # Repairs have brought every group to the same servers. Groups that shared their disks still do.
+            ranks = np.unique(row_hashes(disks), return_inverse=True)[1]
+            columns = []
+            for server in self._likeliest_first(spares.servers, stream)[-width:].tolist():
+                own = np.flatnonzero(spares.server_of == server)
+                columns.append(own[disks_by_rank(server, ranks, spares.disk_bytes[own].tolist())])
+            disks = np.stack(columns, axis=1)
+        servers = spares.server_of[disks]
+        is_out = np.isin(servers, self._likeliest_first(servers[stream.integer(table.groups)], stream)[:deficit])
+        rows = is_out.sum(axis=1) == deficit
+        left = disks[rows][~is_out[rows]].reshape(-1, width - deficit)
+        expected = table.groups * math.comb(width, deficit) / math.comb(spares.needed, deficit)
+        scheme = Punctured(width - deficit, fatal - 1 - deficit)
+        scale = expected * (spares.shortfall_ratio if deficit else 1.0) / len(left)
+        return PieceTable(scheme, left, table.lengths[rows], table.disk_count), scale
+
+    # The distribution of the deficit
+
+    @cached_property
+    def _deficits(self) -> tuple[Floats, Floats]:
+        """The share of the horizon at each deficit, with no spare left: of the last group to be refilled, and of any."""
+        ends_s = [np.linspace(0.0, self._horizon_s, _TIMES + 1)]
+        for absence in self._absences(for_any_group=True):
+            if len(times_s := np.array(absence.source.times_s)) <= _TIMES:
+                ends_s += [times_s, times_s + float((absence.seconds * absence.shares).sum())]
+        edges_s = np.unique(np.minimum(np.concatenate(ends_s), self._horizon_s))
+        shares = np.diff(edges_s)[:, np.newaxis] / self._horizon_s
+        last = (self._deficit_at(middles(edges_s), for_any_group=True) * shares).sum(axis=0)
+        if self._waits.is_shared or not last.any():
+            return last, last
+        return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
+
+    def _absences(self, *, for_any_group: bool) -> Iterator[_Absence]:
+        """``for_any_group``: a server is out until its last piece is restored, and not until a given one is."""
+        waits, shares = self._waits, np.diff(TAILED).reshape(_PARTS, -1)
+        for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
+            if source.effect == "damage":
+                continue
+            repaired = levels[np.isfinite(levels[:, 0])]
+            repair_s = np.zeros(shares.size)
+            if len(repaired):
+                repair_s = np.minimum(repaired[0], self._horizon_s)[np.searchsorted(waits.cells, middles(TAILED)) - 1]
+            if source.effect == "outage":
+                if source.down_s is None or not len(repaired) or not self._spares.count:
+                    continue
+                # It takes a spare once its pieces have been restored elsewhere.
+                seconds = np.maximum(source.down_s - float((repair_s * shares.ravel()).sum()), 0.0)
+            else:
+                refill_s = repair_s[-1] if for_any_group and not waits.is_shared else repair_s
+                seconds = np.zeros(shares.size) + refill_s + (0.0 if source.replace_s is None else source.replace_s)
+            weighted = np.minimum(seconds, self._horizon_s).reshape(shares.shape) * shares
+            yield _Absence(source, weighted.sum(axis=1) / shares.sum(axis=1), shares.sum(axis=1))
+
+    def _pending(self, absence: _Absence, times_s: Floats) -> Floats:
+        """For each time, the expected strikes of one domain before it whose members are still out."""
+        source = absence.source
+
+        def strikes_before(limits_s: Floats) -> Floats:
+            counts: Floats
+            if source.times_s:
+                counts = np.searchsorted(source.times_s, limits_s) * (float(source.strikes.sum()) / len(source.times_s))
+            else:
+                edges_s = np.linspace(0.0, self._horizon_s, BINS + 1)
+                counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.strikes)])
+            return counts
+
+        ended = strikes_before(times_s[:, np.newaxis] - absence.seconds)
+        pending: Floats = ((strikes_before(times_s)[:, np.newaxis] - ended) * absence.shares).sum(axis=1)
+        return pending
+
+    def _servers_out(self, times_s: Floats, *, for_any_group: bool) -> tuple[Floats, Floats]:
+        """The distribution of the servers that are out, [times, counts]; and the share of them that is lost."""
+        spares = self._spares
+        first_disks = np.searchsorted(spares.server_of, spares.servers)
+        out, lost, down = np.ones((len(times_s), 1)), np.zeros(len(times_s)), np.zeros(len(times_s))
+        # Sources that take single servers or disks: the servers that they strike, and the probability of being out.
+        singles: list[tuple[npt.NDArray[np.bool_], Floats, bool]] = []
+        for absence in self._absences(for_any_group=for_any_group):
+            source, pending = absence.source, self._pending(absence, times_s)
+            chance = np.minimum(pending, 1.0) if source.times_s else 1 - steady.exps(-np.minimum(pending, 700.0))
+            members, mean = source.member[first_disks], np.zeros(len(times_s))
+            if not spares.takes_servers(source):
+                if source.is_single and source.effect == "loss":
+                    struck = np.bincount(spares.server_of, weights=source.member >= 0).astype(np.int64)
+                    # Where one disk is too many, its pieces wait for its replacement and the server is not out.
+                    fatal = np.where(spares.spare_disks > 0, spares.spare_disks + 1, spares.disks)
+                    kinds = np.stack([struck, fatal], axis=1)[spares.servers]
+                    for disks, fewest in np.unique(kinds, axis=0).tolist():
+                        enough = _binomial(chance, disks)[:, fewest:].sum(axis=1)
+                        singles.append(((kinds == (disks, fewest)).all(axis=1), enough, True))
+                continue
+            servers = np.bincount(source.domain[members[members >= 0]], minlength=len(source.sizes))
+            if source.is_single and servers.max() <= 1:
+                singles.append((members >= 0, chance, source.effect == "loss"))
+                continue
+            taken = servers if source.taken is None else np.rint(servers * source.taken / source.sizes).astype(np.int64)
+            for size, domains in zip(*(one.tolist() for one in np.unique(taken, return_counts=True)), strict=True):
+                each = source.chance if source.taken is None else 1.0
+                domain = chance[:, np.newaxis] * _binomial(np.array([each]), size)
+                domain[:, 0] += 1 - chance
+                out = _sum(out, _repeated(domain, domains))
+                mean += chance * each * size * domains
+            lost, down = (lost + mean, down) if source.effect == "loss" else (lost, down + mean)
+        if singles:
+            kinds, counts = np.unique(np.stack([one[0] for one in singles], axis=1), axis=0, return_counts=True)
+            for kind, count in zip(kinds, counts.tolist(), strict=True):
+                chance = np.zeros(len(times_s))
+                for (_, one, is_lost), strikes in zip(singles, kind.tolist(), strict=True):
+                    more = strikes * one * (1 - chance)
+                    chance += more
+                    lost, down = (lost + more * count, down) if is_lost else (lost, down + more * count)
+                out = _sum(out, _binomial(chance, count))
+        return out, lost / np.maximum(lost + down, _TINY)
+
+    def _deficit_at(self, times_s: Floats, *, for_any_group: bool) -> Floats:
+        """The probability that no spare is left and the deficit is d: [times, d]. The last column is for any larger d."""
+        out, lost_ratio = self._servers_out(times_s, for_any_group=for_any_group)
+        largest = self._table.scheme.width
+        deficits, lost = np.zeros((len(times_s), largest + 1)), np.zeros((len(times_s), largest + 1))
+        lost[:, 0] = 1.0
+        for chance in out[:, self._spares.count :].T:
+            deficits += chance[:, np.newaxis] * lost
+            # One more server is out. It adds to the deficit if it is lost.
+            moved = lost[:, :-1] * lost_ratio[:, np.newaxis]
+            lost[:, :-1] -= moved
+            lost[:, 1:] += moved
+        return deficits
+
+
+def _thresholds(scheme: Redundancy) -> Iterator[tuple[int, float]]:
+    """Numbers of missing pieces at which a group is first lost, with their probabilities. An MDS scheme has one."""
+    before = 0.0
+    for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
+        fatal = scheme.fatal_sets(count) / math.comb(scheme.width, count)
+        yield count, fatal - before
+        before = fatal
+
+
+# Distributions of counts, one for each time: float64[times, counts].
+
+
+def _sum(first: Floats, second: Floats) -> Floats:
+    """The distribution of the sum of two independent counts, without its negligible tail."""
+    total = np.zeros((len(first), first.shape[1] + second.shape[1] - 1))
+    for count in np.flatnonzero(second.any(axis=0)).tolist():
+        total[:, count : count + first.shape[1]] += first * second[:, [count]]
+    return total[:, : np.flatnonzero(total.max(axis=0) > _TINY)[-1] + 1]
+
+
+def _repeated(distribution: Floats, times: int) -> Floats:
+    """The distribution of the sum of so many independent counts."""
+    if not times:
+        return np.ones((len(distribution), 1))
+    half = _repeated(distribution, times // 2)
+    return _sum(_sum(half, half), distribution) if times % 2 else _sum(half, half)
+
+
+def _binomial(chance: Floats, trials: int) -> Floats:
+    return _repeated(np.stack([1 - chance, chance], axis=1), trials)
