@@ -11,6 +11,7 @@ import pytest
 from feitian_sim.experiments.durability.assessment import Assessment
 from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.durability.estimates import Losses
+from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load
 from feitian_sim.scenario.batched import BatchedRuns
 from feitian_sim.scenario.wiring import build
@@ -155,6 +156,6 @@ def test_both_models_spread_chunks_over_the_same_sets_of_disks(placement: str, t
     settings = (cluster(3), *data, f"pangu.placement={placement}", "faults=[]")
     disks = np.sort(BatchedRuns(load(SEVEN_HOSTS, settings)).layout.disks, axis=1)
     assert len(np.unique(disks, axis=0)) == pytest.approx(triples, rel=0.2)
-    keepers = build(load(SEVEN_HOSTS, (*settings, "pangu.model=explicit"))).cell.keepers
+    keepers = build(load(SEVEN_HOSTS, (*settings, "pangu.model=explicit"))).cell(PanguCell).keepers
     for server, keeper in enumerate(keepers.values()):
         assert keeper.store.on_disk(1).tolist() == np.flatnonzero(disks[:, server] == 8 * server + 1).tolist()
