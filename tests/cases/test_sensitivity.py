@@ -146,7 +146,7 @@ MATRIX = dict([
     loading(PANGU, "append", f"{ONE}, record_size: 256KiB", metric("pangu.append_latency_s.mean")),
     loading(PANGU, "mix", f"{ONE}, ratios: {{read: 3, write: 1}}, read_size: 256KiB, file_size: 1MiB", metric("pangu.read_latency_s.mean")),
     loading(PANGU, "online", f"{ONE}, processes: 1, mix: {{append: 1, append_size: 64KiB}}",
-            metric("pangu.append_latency_s.mean"), end=15),
+            metric("pangu.append_latency_s.mean"), cpu=FEW_CALLS, end=15),
     loading("", "flows", "file: flows.csv", metric("hardware.flow_s.mean"), seek=NO_DISK, bandwidth=NO_DISK,
             cpu="it uses the network alone"),
     loading("", "requests", "arrival: {kind: poisson, rate: 20/s}, service: 1ms", metric("workloads.request_response_s.mean"),

@@ -77,11 +77,11 @@ def test_a_small_message_waits_for_the_large_one_that_is_on_the_card(sim, center
     large: list[int] = []
     small: list[int] = []
     send(center, 2, 1, 100 * PACKET, large)
-    # The large one is on the receiver's card from 1.03 ms to 2.03 ms.
-    sim.call_later(1_200_000, send, center, 0, 1, PACKET, small)
+    # The large one reaches the receiver's card after 30 us and its first 9,000 bytes, 72 us, and is on it for 1 ms.
+    sim.call_later(200_000, send, center, 0, 1, PACKET, small)
     sim.run()
-    assert large == [2_030_000]
-    assert small == [2_040_000]
+    assert large == [1_102_000]
+    assert small == [1_112_000]
 
 
 def test_a_late_link_delays_its_own_messages(sim, center):
