@@ -54,11 +54,17 @@ class DisksKeepTheirLimits(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self._work: defaultdict[str, _Work] = defaultdict(_Work)
+        # Where reads have ended. Only a read that starts at such a place may do without positioning.
+        self._ends: set[tuple[str, int, int]] = set()
 
     @on("hardware.disk_accessed")
     def _accessed(self, now_ns: int, access: Any) -> None:
         self.evaluated += 1
-        busy_ns = access.min_positioning_ns + access.size_bytes / access.bytes_per_s * SECOND
+        busy_ns = access.size_bytes / access.bytes_per_s * SECOND
+        if (access.channel, access.chunk, access.offset_bytes) not in self._ends:
+            busy_ns += access.min_positioning_ns
+        if access.chunk >= 0:
+            self._ends.add((access.channel, access.chunk, access.offset_bytes + access.size_bytes))
         slack_ns = _FLUID_TOLERANCE * busy_ns if access.is_bulk else 0.0
         excess = self._work[access.channel].add(access.start_ns, access.end_ns, busy_ns, slack_ns)
         if excess:

@@ -236,9 +236,7 @@ class Disk:
     ) -> None:
         self.network.count_bytes(READ_LINK, access.size_bytes)
         if self.network.is_traced:
-            self.trace(
-                self.read_link, access.size_bytes, start_ns, seeks=access.place is None, ahead_ns=access.overlap_ns
-            )
+            self.trace(self.read_link, access.size_bytes, access.place, start_ns, ahead_ns=access.overlap_ns)
         self._end_io("read", owner, callback, args)
 
     def write(self, size_bytes: int, owner: Owner, callback: Callable[..., object] | None = None, *args: Any) -> None:
@@ -325,8 +323,7 @@ class Disk:
         def release(delay_ns: int) -> None:
             network.release(flow, delay_ns)
             if network.is_traced and not is_bulk:
-                seeks = flow.place is None or not is_read
-                self.trace(link, size_bytes, flow.start_ns, seeks=seeks, ahead_ns=delay_ns + transfer_ns)
+                self.trace(link, size_bytes, flow.place, flow.start_ns, ahead_ns=delay_ns + transfer_ns)
 
         def ended() -> None:
             if has_started and not is_bulk:
@@ -351,15 +348,17 @@ class Disk:
             self.network.release(flow, 0, () if link in flow.path else self.links_with(link))
 
     def trace(
-        self, link: int, size_bytes: int, start_ns: int, *, seeks: bool, is_bulk: bool = False, ahead_ns: int = 0
+        self, link: int, size_bytes: int, place: Place | None, start_ns: int, *, is_bulk: bool = False, ahead_ns: int = 0
     ) -> None:
         """Publish an access that ends after ``ahead_ns``, for the invariants on physical bounds."""
         config = self.config
         # Bulk transfers share no time with the queue where nothing is shared, and none for positioning on an SSD.
         channel = self.network.links.names[self.links_with(link)[-1]] + " (bulk)" * (is_bulk and not self.network.sharing)
-        positioning_ns = int(config.seek / config.max_queue_gain) if seeks and (config.half_duplex or not is_bulk) else 0
-        times = (start_ns, self._sim.now + ahead_ns, positioning_ns)
-        self._sim.emit(DiskAccessed(channel, link == self.read_link, is_bulk, size_bytes, *times, self._link_rates[link]))
+        positioning_ns = int(config.seek / config.max_queue_gain) if config.half_duplex or not is_bulk else 0
+        is_read = link == self.read_link
+        chunk, offset_bytes = place if place is not None and is_read else (-1, 0)
+        figures = (start_ns, self._sim.now + ahead_ns, positioning_ns, self._link_rates[link])
+        self._sim.emit(DiskAccessed(channel, is_read, is_bulk, chunk, offset_bytes, size_bytes, *figures))
 
     def position(
         self,

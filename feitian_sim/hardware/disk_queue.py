@@ -113,6 +113,12 @@ class DiskQueue(ServiceQueue):
         self._head, self._free_ns = None, 0
         self._last_rank.clear()
 
+    def _free(self, owner: Owner) -> None:
+        if any(job.owner is owner for job in self._served):
+            # Its request is cut off, so no other can continue it.
+            self._head = None
+        super()._free(owner)
+
     def _service_ns(
         self, link: int, weight: float, rank: float, depth: int, bulk_ns: int | None, work: Callable[[], Access | None]
     ) -> int:

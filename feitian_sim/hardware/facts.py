@@ -254,13 +254,15 @@ class MessageLost(Fact):
 class DiskAccessed(Fact):
     """A disk has served a read or a transfer, with the figures of its model.
 
-    ``channel``: the part of the disk that serves one thing at a time. ``min_positioning_ns``: positioning at the deepest
-    queue; 0 if the access need not wait for any.
+    ``channel``: the part of the disk that serves one thing at a time. ``chunk``, ``offset_bytes``: where a read
+    starts; -1 and 0 if that is not known. ``min_positioning_ns``: positioning at the deepest queue.
     """
 
     channel: str
     is_read: bool
     is_bulk: bool
+    chunk: int
+    offset_bytes: int
     size_bytes: int
     start_ns: int
     end_ns: int

@@ -212,7 +212,7 @@ class Network:
         links = self.links
         for link in flow.path:
             if link in self.disks:
-                self.disks[link].trace(link, flow.size_bytes, flow.start_ns, is_bulk=True, seeks=flow.place is None)
+                self.disks[link].trace(link, flow.size_bytes, flow.place, flow.start_ns, is_bulk=True)
             elif links.classes[link] in (NIC, RACK, CORE):
                 self.sim.emit(
                     LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))

@@ -106,10 +106,7 @@ PANGU = "pangu: {dataset: {bytes: 1GiB, file_size: 64MiB}}\n"
 FUXI = PANGU + "fuxi: {}\n"
 OTS = FUXI + "ots: {workers: 2, tables: [{name: usertable, records: 100000, partitions: 2}]}\n"
 OSS = FUXI + "ots: {workers: 2}\noss: {}\n"
-ECS = (
-    FUXI
-    + "ecs: {placement: worst-fit, images: {linux: {size: 16MiB, boot_read: 4MiB, boot_cpu: 50ms}}}\n"
-)
+ECS = FUXI + "ecs: {placement: worst-fit, images: {linux: {size: 16MiB, boot_read: 4MiB, boot_cpu: 50ms}}}\n"
 RDS = ECS + "rds: {databases: [{name: db, dataset: %s}]}\n"
 ACE = OSS + ECS.removeprefix(FUXI) + "ace: {applications: [{name: app, instances: 1, pages: {home: {steps: %s}}}]}\n"
 JOB = (

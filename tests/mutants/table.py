@@ -25,6 +25,7 @@ from tests.mutants import (
     packages,
     pages,
     partitions,
+    physics,
     ports,
     published_clusters,
     published_coordination,
@@ -83,6 +84,7 @@ MUTANTS: tuple[Mutant, ...] = (
     *races.MUTANTS,
     *tenants.MUTANTS,
     *stalls.MUTANTS,
+    *physics.MUTANTS,
     *PUBLISHED,
 )
 

@@ -586,7 +586,9 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
     target, read_bytes, crossing = t.server_of[disk], 0, 0
     for piece in range(_width(t)):
         read_bytes += _size(t, group, piece) if c.running[row, a.SOURCES] >> piece & 1 else 0
-    takes_ns = alone_ns = c.seek_ns[disk] + max(1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS]))
+    takes_ns = alone_ns = int(c.seek_ns[disk]) + max(
+        1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS])
+    )
     c.running[row, a.LINKS] = 0
     for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:

@@ -271,7 +271,8 @@ class BlockedRepair:
         def strikes_before(limits_s: Floats) -> Floats:
             counts: Floats
             if source.times_s:
-                counts = np.searchsorted(source.times_s, limits_s) * (float(source.strikes.sum()) / len(source.times_s))
+                before = np.searchsorted(source.times_s, limits_s).astype(np.float64)
+                counts = before * (float(source.strikes.sum()) / len(source.times_s))
             else:
                 edges_s = np.linspace(0.0, self._horizon_s, BINS + 1)
                 counts = np.interp(limits_s, edges_s, np.r_[0.0, np.cumsum(source.strikes)])

@@ -43,4 +43,4 @@ def boundaries(capacities: Sequence[int]) -> npt.NDArray[np.float64]:
 def disks_by_rank(server: int, ranks: npt.NDArray[np.integer], capacities: Sequence[int]) -> npt.NDArray[np.int64]:
     """The disk, numbered within the server, for the pieces of these ranks."""
     points = position(server, ranks.astype(np.int64), max(1, len(capacities)))
-    return np.searchsorted(boundaries(capacities), points, side="right").astype(np.int64)
+    return np.asarray(np.searchsorted(boundaries(capacities), points, side="right"), dtype=np.int64)
