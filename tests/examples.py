@@ -14,7 +14,7 @@ import shutil
 import sys
 import traceback
 from concurrent.futures import ProcessPoolExecutor, as_completed
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 from time import process_time
 
@@ -35,7 +35,7 @@ _OUTPUT = SCENARIOS.parent / "results" / "examples"
 
 @dataclass(frozen=True)
 class Outcome:
-    """The result of one example. ``status``: passed, FAILED or skipped; ``reasons`` explains the last two."""
+    """The result of one example. ``status``: passed, FAILED or skipped; ``reasons`` explains it."""
 
     status: str
     reasons: list[str]
@@ -98,7 +98,7 @@ def outcome_of(path: Path, folder: Path, max_seconds: float | None = None) -> Ou
         fingerprint = " ".join([source_hash(), *(variant.config_hash for variant in variants)])
         previous = Outcome(**json.loads(stored.read_text(encoding="utf-8"))) if stored.is_file() else None
         if previous is not None and (previous.status, previous.fingerprint) == ("passed", fingerprint):
-            return previous
+            return replace(previous, reasons=["from an earlier run of the same code and inputs"])
         if max_seconds is not None:
             cpu_s = sum(estimate(variant, pilot_s=0).cpu_seconds for variant in variants)
             if cpu_s > max_seconds:

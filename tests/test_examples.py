@@ -69,7 +69,7 @@ def test_only_changed_or_failed_examples_run_again(queue: Path, tmp_path: Path, 
     passed = outcome_of(queue, tmp_path / "out")
     with monkeypatch.context() as patch:
         patch.setattr(examples, "run_example", violate)
-        assert outcome_of(queue, tmp_path / "out") == passed
+        assert outcome_of(queue, tmp_path / "out").status == passed.status == "passed"
         failed = outcome_of(_extend(queue, "runs: 2\n"), tmp_path / "out")
     assert failed.status == "FAILED"
     assert "a chunk is lost" in failed.reasons[0]

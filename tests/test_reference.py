@@ -5,7 +5,7 @@ from __future__ import annotations
 import csv
 import re
 
-from tests.digests import shipped
+from tests.digests import SCENARIOS
 from tests.reference import REFERENCE, SHOWCASE, VALIDATION_TABLE
 
 
@@ -30,6 +30,7 @@ def test_every_result_is_stamped_and_listed():
 def test_the_validation_table_covers_every_validation_and_has_no_failure():
     with VALIDATION_TABLE.open(encoding="utf-8", newline="") as file:
         rows = list(csv.DictReader(file))
-    validations = {name for name in shipped() if name.startswith("validation/")}
-    assert {f"validation/{row['scenario']}" for row in rows} == validations
+    files = SCENARIOS.glob("validation/*.yaml")
+    names = {re.search(r"^name: (.*)", path.read_text(encoding="utf-8"), re.MULTILINE)[1] for path in files}
+    assert {row["scenario"] for row in rows} == names
     assert [row for row in rows if row["verdict"] == "FAILED"] == []

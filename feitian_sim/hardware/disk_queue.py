@@ -133,7 +133,9 @@ class DiskQueue(ServiceQueue):
         if shared is not None and not shared.flows:
             shared = None
         if (size_bytes or not lead_ns) and (place is None or place != self._head or shared is not None):
-            lead_ns += config.positioning_ns(max(depth, len(self._waiting) + 1))
+            # Bulk transfers that have left the queue are still outstanding, and deepen it for the next one.
+            flows = len(shared.flows) if is_bulk and shared is not None else 0
+            lead_ns += config.positioning_ns(max(depth, len(self._waiting) + 1 + flows))
         self._head = None if place is None else (place[0], place[1] + size_bytes)
         resume_ns = config.seek if config.half_duplex and not is_bulk else 0
         if slowdown != 1.0:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
@@ -67,7 +68,8 @@ def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.Capt
     tiny.write_text(TEXT.replace("}}]", "}}, {kind: pause, at: 7s}]"), encoding="utf-8")
     assert applied(tiny) == ExitCode.DONE
     shown = capsys.readouterr().out
-    assert "paused since 7.018 s: the operator's order" in shown
+    # The order is given at 7 s, and takes a sync or two of the log.
+    assert re.search(r"paused since 7\.0[0-4]\d* s: the operator's order", shown)
     assert "--answer go" in shown
 
 

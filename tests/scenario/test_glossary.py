@@ -50,8 +50,9 @@ def test_every_fact_that_a_run_can_emit_is_known() -> None:
     from feitian_sim.scenario import wiring
 
     assert wiring
+    known = set(fact_kinds())  # First, since it imports the modules of loads that no earlier test may have run.
     declared = {what.kind for what in Fact.__subclasses__() if "kind" in vars(what) and what.__module__[:7] == "feitian"}
-    assert declared == set(fact_kinds())
+    assert declared == known
 
 
 def test_a_name_with_two_meanings_has_both() -> None:

@@ -17,7 +17,14 @@ from feitian_sim.shennong.figures import FIGURES
 from feitian_sim.shennong.inspector import Inspector, Reader
 
 NEED = Need("call", "test://echo")
-DISK = {"read_bandwidth": "100MB/s", "write_bandwidth": "100MB/s", "seek": "8ms", "cache": "1MB", "sync_latency": "2ms"}
+DISK = {
+    "read_bandwidth": "100MB/s",
+    "write_bandwidth": "100MB/s",
+    "seek": "8ms",
+    "queue_gain": 1,
+    "cache": "1MB",
+    "sync_latency": "2ms",
+}
 
 
 def measured(sim: Simulation, cores: int = 4, **cluster: Any) -> DataCenter:

@@ -61,7 +61,9 @@ def test_what_machines_count_is_what_happened() -> None:
     # A machine draws no more when its own processes compute beside workers that have all cores.
     assert 0 <= core_seconds - center.energy.used(carried)["machines"] < 0.01
     disks = [disk.account for machine in center.machines for disk in machine.disks if disk.account is not None]
-    assert sum(disk.bulk_bytes for disk in disks) == carried["disk-read"][0] + carried["disk-write"][0]
+    # The classes of links also count what journals write.
+    journal_bytes = carried["disk-read"][0] + carried["disk-write"][0] - sum(disk.bulk_bytes for disk in disks)
+    assert 0 < journal_bytes < 200_000
     of_workers = sum(account.process("fuxi.worker").cpu.total for account in accounts) / 1000 / SECOND
     # Three jobs of 30 instances of 2 s each.
     assert of_workers == pytest.approx(180, abs=0.01)

@@ -122,7 +122,8 @@ def test_a_pull_is_as_fast_as_its_bottleneck() -> None:
     ends: list[int] = []
     shuffles.pull(datacenter.machines[0], sim.owner("c"), offer, 1, lambda lost: ends.append(sim.now))
     sim.run()
-    assert ends[0] == pytest.approx(1000 * MIB * 8 / 2e9 * SECOND, rel=0.001)
+    # Two rounds of five transfers, before each of which the disks position for 12.7 ms.
+    assert ends[0] == pytest.approx((1000 * MIB * 8 / 2e9 + 2 * 0.0127) * SECOND, rel=0.001)
 
 
 @pytest.mark.parametrize("bundle_above", [0, 10**9])
