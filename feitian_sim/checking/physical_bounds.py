@@ -65,10 +65,20 @@ class DisksKeepTheirLimits(Invariant):
             busy_ns += access.min_positioning_ns
         if access.chunk >= 0:
             self._ends.add((access.channel, access.chunk, access.offset_bytes + access.size_bytes))
-        slack_ns = _FLUID_TOLERANCE * busy_ns if access.is_bulk else 0.0
+        slack_ns = 0.0
+        if access.is_bulk:
+            # Its flow may start while one small request is in service, and overlap with it.
+            request_ns = access.min_positioning_ns + access.piece_bytes / access.bytes_per_s * SECOND
+            slack_ns = _FLUID_TOLERANCE * busy_ns + request_ns
         excess = self._work[access.channel].add(access.start_ns, access.end_ns, busy_ns, slack_ns)
         if excess:
             self.broken(now_ns, f"{access.channel} completed {excess}")
+
+    @on("hardware.machine_crashed", "hardware.disk_failed")
+    def _stopped(self, _: int, fact: Any) -> None:
+        # A small transfer is published when its turn comes, so the last one may have been cut off.
+        for channel in [name for name in self._work if name.startswith(f"{fact.machine}/")]:
+            del self._work[channel]
 
 
 class ReadsAreCovered(Invariant):

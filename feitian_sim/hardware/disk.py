@@ -357,7 +357,13 @@ class Disk:
         positioning_ns = int(config.seek / config.max_queue_gain) if config.half_duplex or not is_bulk else 0
         is_read = link == self.read_link
         chunk, offset_bytes = place if place is not None and is_read else (-1, 0)
-        figures = (start_ns, self._sim.now + ahead_ns, positioning_ns, self._link_rates[link])
+        figures = (
+            start_ns,
+            self._sim.now + ahead_ns,
+            positioning_ns,
+            self._link_rates[link],
+            self.network.disk_piece_bytes,
+        )
         self._sim.emit(DiskAccessed(channel, is_read, is_bulk, chunk, offset_bytes, size_bytes, *figures))
 
     def position(

@@ -11,7 +11,8 @@
   pay nothing more: read-ahead is assumed to hide it. On a solid-state disk they only start ``seek`` later.
 - **Classes** of traffic share the queue by their weights (self-clocked fair queueing: Golestani, INFOCOM 1994).
 
-There is no read cache, neither in the disk nor in the operating system: services have their own.
+A bulk transfer that starts on a solid-state disk, or that has waited for another disk, can overlap with the one small
+request then in service. There is no read cache, in the disk or the operating system: services have their own.
 """
 
 from __future__ import annotations

@@ -268,6 +268,8 @@ class DiskAccessed(Fact):
     end_ns: int
     min_positioning_ns: int
     bytes_per_s: float
+    #: The largest request that is no bulk transfer.
+    piece_bytes: int
 
 
 @fact("hardware.link_crossed", canonical=False, detail=True)

@@ -70,7 +70,7 @@ def _parities_not_rebuilt(patch: Patch, hit: Hit) -> None:
 
 
 MUTANTS = (
-    _m("OWN-280", "a parity that could not be stored counts as stored", "generic", ("PG17",), _failed_store_counts,
+    _m("OWN-280", "a parity that could not be stored counts as stored", "generic", ("PG17", "PG18"), _failed_store_counts,
        _CODING, "crash-heavy"),
     _m("OWN-281", "a parity is rebuilt from pieces in the wrong places", "generic", ("PG21", "PG19"), _pieces_shifted, _CODING,
        "crash-heavy"),
