@@ -90,15 +90,17 @@ validation:
       # It follows the requests under way: 3600 with 56 of them, 5300 with 64.
       published: 4425
       tolerance: 20%
+      known_gap:
+        simulated: 6145
+        reason: >-
+          a block that continues the previous read pays no positioning here, and the disks serve nothing else; in the
+          paper other jobs ran on the machines of the GFS cell
       source: OSDI 2006, figure 6
     - quantity: sequential writes, 1 tablet server
       metric: ots.operations_per_s
       given: {"load[0].readproportion": 0, "load[0].updateproportion": 1, "load[0].clients": 400, "load[0].requestdistribution": sequential, duration: 5600ms}
       published: 8547
       tolerance: 20%
-      known_gap:
-        simulated: 6748
-        reason: all go to one partition, whose log has one append under way; Bigtable has one log for all tablets of a server
       source: OSDI 2006, figure 6
     - quantity: random reads, 50 tablet servers
       metric: ots.operations_per_s
@@ -115,7 +117,7 @@ validation:
       published: 29650
       tolerance: 20%
       known_gap:
-        simulated: 62790
+        simulated: 63260
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: random reads, 250 tablet servers
@@ -173,7 +175,7 @@ validation:
       published: 187250
       tolerance: 20%
       known_gap:
-        simulated: 365100
+        simulated: 388900
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6
     - quantity: sequential reads, 50 tablet servers
@@ -183,6 +185,6 @@ validation:
       published: 123150
       tolerance: 20%
       known_gap:
-        simulated: 247400
+        simulated: 281700
         reason: the paper puts the drop to other processes that contended for processors and network, which are not simulated
       source: OSDI 2006, figure 6

@@ -25,7 +25,7 @@ pangu:
   placement: random
   chunk_size: 64MiB
   dataset: {bytes: 320GiB, file_size: 1GiB}
-  request: {read_cost: 80ms, write_cost: 75ms}
+  request: {read_cost: 62ms, write_cost: 57ms}
 
 load:
   - {kind: read, name: readers, clients: 1, read_size: 4MiB}
@@ -77,6 +77,6 @@ validation:
       published: 4.8MB/s
       tolerance: 30%
       known_gap:
-        simulated: 6.331MB/s
+        simulated: 6.349MB/s
         reason: the paper puts the fall to congestion and varying network rates, which a fluid network does not have
       source: SOSP 2003, section 6.1.3

@@ -70,5 +70,5 @@ validation:
       tolerance: 10%
       source: table of results, 100 TB
       known_gap:
-        simulated: 153m
+        simulated: 153.4m
         reason: slow and failing machines of the published run are not simulated; their share of the time is not published

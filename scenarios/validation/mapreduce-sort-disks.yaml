@@ -70,5 +70,5 @@ validation:
       calibrated: true
       source: section 5.3
       known_gap:
-        simulated: 764.9s
+        simulated: 761.6s
         reason: the minute that it takes to start the program on all machines is not simulated, nor are stragglers
