@@ -157,8 +157,8 @@ class DrainConfig(StrictModel):
     bandwidth: Bandwidth = Field(
         default=written("100MB/s"),
         gt=0,
-        description="Most that all drain moves of one server may take together, in and out; default 100MB/s. Source: "
-        "two clones at pangu.repair.rate.",
+        description="Most that all drain moves of one server may take together, in and out; each gets 1/per_server of "
+        "it; default 100MB/s. Source: two clones at pangu.repair.rate.",
     )
     per_server: int = Field(
         default=2,

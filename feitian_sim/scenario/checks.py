@@ -24,12 +24,17 @@ from feitian_sim.scenario.application_checks import (
     releases_begin_in_time,
     releases_get_requests,
 )
+from feitian_sim.scenario.batched_limits import chunk_count
 from feitian_sim.scenario.check_section import check_is_possible
 from feitian_sim.scenario.database_checks import databases_are_possible, loads_have_databases
 from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.fuxi_checks import fuxi_is_possible, jobs_fit_a_machine, packages_are_somewhere
-from feitian_sim.scenario.ineffective_options import options_have_an_effect, replicas_are_not_overridden
+from feitian_sim.scenario.ineffective_options import (
+    builtin_rebalancer,
+    options_have_an_effect,
+    replicas_are_not_overridden,
+)
 from feitian_sim.scenario.instance_checks import hosts_are_machines, images_fit_on_disks, instances_are_possible
 from feitian_sim.scenario.member_checks import members_can_change
 from feitian_sim.scenario.metrics import library
@@ -464,6 +469,21 @@ def files_are_there(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> 
             yield draft.problem(key, message)
 
 
+def move_slots_can_be_filled(draft: Draft) -> Iterator[Problem]:
+    """Warning: a server holds fewer chunks than it has slots for moves, whose shares of the bandwidth stay unused."""
+    pangu = draft.scenario.pangu
+    if pangu is None or pangu.dataset is None:
+        return
+    held = chunk_count(pangu) * pangu.scheme.width / pangu.scheme.data_count / draft.scenario.cluster.server_count
+    for key, limits in (("drain", pangu.drain), ("rebalance", builtin_rebalancer(pangu))):
+        if limits is not None and limits.per_server > max(held, type(limits).model_fields["per_server"].default):
+            yield draft.problem(
+                ("pangu", key, "per_server"),
+                f"each move gets 1/{limits.per_server} of pangu.{key}.bandwidth, and a server holds only about "
+                f"{held:.0f} chunks, so part of the bandwidth stays unused: lower pangu.{key}.per_server",
+            )
+
+
 CHECKS: tuple[Check, ...] = (
     needs_are_there,
     warmup_ends,
@@ -524,6 +544,7 @@ WARNINGS: tuple[Check, ...] = (
     releases_get_requests,
     options_have_an_effect,
     replicas_are_not_overridden,
+    move_slots_can_be_filled,
 )
 
 

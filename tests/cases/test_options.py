@@ -171,6 +171,12 @@ def test_replicas_that_the_redundancy_overrides_get_a_warning():
     assert warning.startswith("pangu.replicas has no effect")
 
 
+@pytest.mark.parametrize(("per_server", "count"), [(3, 0), (500, 1)])
+def test_more_slots_for_moves_than_chunks_get_a_warning(per_server: int, count: int):
+    loaded = _loaded("pangu.dataset={bytes: 4GiB}", f"pangu.drain.per_server={per_server}")
+    assert sum("lower pangu.drain.per_server" in warning.message for warning in loaded.warnings) == count
+
+
 def test_setting_one_key_of_the_masters_log_keeps_the_other_defaults():
     log = PanguConfig.model_validate({"log": {"window": 3}}).log
     assert log == PanguConfig().log.model_copy(update={"window": 3})
@@ -226,6 +232,7 @@ BATCHED_KEYS = (
 )
 #: Fields that no code reads by their literal name, with the reason.
 READ_INDIRECTLY = {
+    "expected_warnings": "`make examples` reads it (tests/examples.py)",
     "scanlengthdistribution": "has one allowed value; accepted so that property files of YCSB load unchanged",
 }
 
