@@ -4,10 +4,11 @@ question: How long do users wait for small appends and reads while a repair keep
 description: >-
   A machine is lost, and for more than two minutes each disk serves four clones at once: two are read from it, two are
   written to it. `feitian compare scenarios/pangu/online-beside-repair.yaml` has the latencies beside those of a queueing
-  model. With classes, a small request waits for the rest of one piece of a clone (1280 KiB, 8.7 ms at most). Without
-  them, it waits for a piece of every clone. An append waits for the slowest of three disks. The repair takes as long in
-  both cases, since the small requests use the same time of the disks. The warm-up ends when the repair is under way:
-  that clients also wait for the lost machine until they leave it shows in the figure, and is not measured here.
+  model. With classes, a small request waits for the rest of one piece of a clone (1280 KiB, 8.7 ms, and 12.7 ms more if
+  the head must first return from another small request). Without them, it waits for a piece of every clone. An append
+  waits for the slowest of three disks. The repair takes as long in both cases, since the small requests use the same time
+  of the disks. The warm-up ends when the repair is under way: that clients also wait for the lost machine until they
+  leave it shows in the figure, and is not measured here.
 seed: 42
 runs: 3
 duration: 4m
@@ -50,72 +51,72 @@ validation:
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p50
       given: &on {cluster.sharing.classes: true}
-      published: 24.2ms
+      published: 24.6ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p99
       given: *on
-      published: 33.7ms
+      published: 37.8ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p999
       given: *on
-      published: 38.1ms
+      published: 42.3ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p50
       given: &off {cluster.sharing.classes: false}
-      published: 50.8ms
+      published: 51.2ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p99
       given: *off
-      published: 68.7ms
+      published: 85.8ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_append_latency_s.p999
       given: *off
-      published: 78.9ms
+      published: 104.6ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p50
       given: *on
-      published: 17.5ms
+      published: 17.8ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p99
       given: *on
-      published: 31.4ms
+      published: 33.4ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p999
       given: *on
-      published: 36.9ms
+      published: 40.2ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p50
       given: *off
-      published: 44.4ms
+      published: 44.7ms
       tolerance: 5%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p99
       given: *off
-      published: 64.6ms
+      published: 80.5ms
       tolerance: 15%
       source: see above
     - quantity: queueing model
       metric: pangu.repair_block_read_latency_s.p999
       given: *off
-      published: 76.1ms
+      published: 100.9ms
       tolerance: 15%
       source: see above

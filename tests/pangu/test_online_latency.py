@@ -106,19 +106,21 @@ def served_s(scenario: Scenario, *, classes: bool) -> dict[str, Floats]:
     small, queue = deque[Any](), deque[Any]([None] * (0 if classes else clones))
     group: tuple[str, list[float]] | None = None
     took: dict[str, list[float]] = {"read": [], "sync": []}
+    # A piece that follows a small request first waits for the head to return.
+    turn_s = piece_s
     while coming:
         if classes:
-            job = small.popleft() if small and owed_s < piece_s else None
+            job = small.popleft() if small and owed_s < turn_s else None
         else:
             job = queue.popleft()
         if job is None:
-            now_s, owed_s = now_s + piece_s, max(0.0, owed_s - piece_s)
+            now_s, owed_s, turn_s = now_s + turn_s, max(0.0, owed_s - turn_s), piece_s
         else:
             group = None if job is group else group
             what, asked_s = job
             fixed_s, each_s = small_s[what]
             service_s = fixed_s + len(asked_s) * each_s
-            now_s, owed_s = now_s + service_s, owed_s + share * service_s
+            now_s, owed_s, turn_s = now_s + service_s, owed_s + share * service_s, disk.seek / SECOND + piece_s
             took[what] += [now_s - at_s for at_s in asked_s]
         while coming and coming[0][0] <= now_s:
             at_s, what = coming.popleft()
