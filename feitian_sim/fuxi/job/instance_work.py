@@ -169,6 +169,9 @@ class _Run:
             self._gone = lost
             self._have |= _bit_mask(offer.instances[~np.isin(offer.machines, lost)])
             if lost:
+                source = self._context.datacenter.machines[lost[0]]
+                if not source.up:
+                    self._context.sim.blame(f"{source.name} is down")
                 self._request_outputs(number)
             else:
                 self._request_later(number)

@@ -207,7 +207,11 @@ class JobServer(AppMasterServer):
         for place in ask.gone:
             # The output may only be out of reach; it counts as lost.
             core.output_lost(edge.source, place, self._sim.now)
-        call.reply(self._work.answer(ask))
+        reply = self._work.answer(ask)
+        if len(reply.offer.instances):
+            # The consumer has waited for these outputs; its polling is not the cause.
+            self._sim.blame(f"{self._app} committed outputs of task {edge.source}")
+        call.reply(reply)
         if ask.gone:
             self.update_core("wake")
 
@@ -218,6 +222,9 @@ class JobServer(AppMasterServer):
         assert core is not None, "only a core decides"
         effects = core.take_effects()
         self._record.effects(effects)
+        if effects.committed:
+            for number in dict.fromkeys(piece[0] for piece in effects.committed):
+                self._sim.begins(f"{self._app} committed outputs of task {number}")
         # Most decisions only assign instances.
         if effects.changes_workers:
             self._return_units(effects)
