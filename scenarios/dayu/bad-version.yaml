@@ -48,3 +48,5 @@ sweep:
 expected_failures:
   # The alarm rule needs 30 s of samples, so the gate behind this canary opens before the alarm fires.
   - {variant: {dayu.care.canary_for: 10s}, metric: dayu.machines_hit_count}
+expected_warnings:
+  - the first gate of pangu 1.1 opens after 10s

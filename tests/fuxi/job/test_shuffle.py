@@ -66,7 +66,7 @@ def _stage(
             offer,
             consumers,
             lambda lost: ends.append(sim.now) or None if not lost else pytest.fail("lost"),
-            Parts(number, part_bytes, 2) if part_bytes else None,
+            Parts(number, part_bytes, 2 if part_bytes else 1),
         )
     sim.run()
     energy = datacenter.energy.used(datacenter.network.carried())
@@ -87,7 +87,8 @@ def test_f7_bundles_stand_for_the_transfers_of_a_shuffle_at_100_machines(skew: b
     assert np.mean(bundles) == pytest.approx(np.mean(pairs), rel=0.15)
     assert also_carried["rack"] == pytest.approx(carried["rack"], rel=0.001)
     assert also_carried["disk-read"] == pytest.approx(carried["disk-read"], rel=0.001)
-    assert also_work["disks"] == pytest.approx(work["disks"], rel=0.001)
+    # Bundles position at queue depth 1. The first of a transfer's four parts can gain 45 %, at most 7 % of the energy.
+    assert 0.93 * also_work["disks"] < work["disks"] <= also_work["disks"]
     assert also_work["switches"] == pytest.approx(work["switches"], rel=0.1)
     assert flows == 10_000
     assert fewer <= 50
