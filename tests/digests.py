@@ -101,11 +101,10 @@ OVERRIDES = {
 }
 #: Variants that take over 2 s. ``make test-all`` compares them.
 SLOW = (
-    "check/everything", "check/objects", "check/queries", "platform/day-in-the-life", "services/ecs-arrivals",
-    "services/odps-queries", "shennong/detection",
+    "check/everything", "check/objects", "check/queries", "platform/day-in-the-life", "platform/noisy-neighbour",
+    "platform/online-beside-batch", "services/ecs-arrivals", "services/odps-queries", "services/rds-failover",
+    "services/rds-oltp", "shennong/detection", "validation/ford", "validation/mttdl",
 )  # fmt: skip
-
-
 #: For each kind of load, the facts that show that it has done work.
 _WORK_FACTS = {
     **dict.fromkeys(("read", "write", "append", "online"), "pangu.operation"),

@@ -159,15 +159,15 @@ class KnownGap(StrictModel):
     )
     reason: str = Field(min_length=1, description="The cause: what of the published system is not modelled.")
 
-    @model_validator(mode="before")
-    @classmethod
-    def _has_value(cls, value: object) -> object:
-        if isinstance(value, str):
-            raise ValueError(
-                "a known gap records the value at which it was accepted: write {simulated: VALUE, reason: TEXT}; "
-                "`feitian validate` shows the value"
-            )
-        return value
+
+def _known_gap(value: object) -> object:
+    """Rejects a reason without a value."""
+    if isinstance(value, str):
+        raise ValueError(
+            "a known gap records the value at which it was accepted: write {simulated: VALUE, reason: TEXT}; "
+            "`feitian validate` shows the value"
+        )
+    return value
 
 
 class Published(StrictModel):
@@ -215,7 +215,7 @@ class Published(StrictModel):
     calibrated: bool = Field(
         default=False, description="Whether a free parameter was fitted to this number, so that it proves less."
     )
-    known_gap: KnownGap | None = Field(
+    known_gap: Annotated[KnownGap, BeforeValidator(_known_gap)] | None = Field(
         default=None,
         description="The simulated value is known to lie outside the tolerance. The row fails if the value is missing, "
         "if it moves further from the published one by more than the tolerance, or if the gap has closed.",

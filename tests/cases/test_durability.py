@@ -110,6 +110,7 @@ def test_twelve_hosts_lose_data_while_they_are_replaced_and_refilled():
     assert losses(MODELS / "no-spare-too-slow.yaml").hazard.value == pytest.approx(0.0096, rel=0.25)
 
 
+@pytest.mark.slow
 def test_blocked_repairs_are_planned_once_and_resume_with_the_replacement(monkeypatch):
     plans, plan_repairs = [], Scheduler._plan_repairs
     monkeypatch.setattr(Scheduler, "_plan_repairs", lambda self: (plans.append(self.clock_ns), plan_repairs(self)))

@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
+
 from feitian_sim.fuxi.observer.sampling import Sampling
 from feitian_sim.scenario import load
 from feitian_sim.scenario.wiring import build
 
 
+@pytest.mark.slow
 def test_machines_that_are_left_out_of_a_sample_have_not_changed(scenarios: Path):
     platform = build(load(scenarios / "fuxi" / "machine-loss.yaml"))
     (sampling,) = (one for probe in platform.sim.probes if isinstance(one := getattr(probe, "__self__", None), Sampling))

@@ -50,6 +50,7 @@ def test_the_same_results_give_the_same_bytes(one_run: Path, image_format: str) 
     assert first == second
 
 
+@pytest.mark.slow
 def test_no_file_names_a_day(drawings: dict[str, Drawing]) -> None:
     svg, pdf = (drawings["recovery"].image(image_format) for image_format in ("svg", "pdf"))
     assert b"dc:date" not in svg

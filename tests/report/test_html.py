@@ -68,6 +68,7 @@ def test_the_page_names_no_other_place(text: str, read: Reader) -> None:
     assert len(text.encode()) < MOST_BYTES
 
 
+@pytest.mark.slow
 def test_ids_are_unique_and_links_lead_somewhere(read: Reader) -> None:
     assert [name for name, count in Counter(read.ids).items() if count > 1] == []
     assert {link[1:] for link in read.links} <= set(read.ids)

@@ -40,6 +40,7 @@ def test_keys_sort_as_their_columns(keys: tuple[tuple[Any, ...], tuple[Any, ...]
     assert (encoded_key(_TABLE, first) == encoded_key(_TABLE, second)) == (first == second)
 
 
+@pytest.mark.slow
 @given(_SCHEMAS.flatmap(_two_keys))
 def test_a_key_tells_its_columns_and_its_table(keys: tuple[tuple[Any, ...], tuple[Any, ...]]) -> None:
     """Without a schema."""

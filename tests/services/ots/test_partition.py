@@ -61,6 +61,7 @@ def apply(model, write):
     model[write.key] = row | dict(write.cells)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("compaction", ["levelled", "tiered"])
 def test_reads_and_scans_are_those_of_a_dict(compaction):
     options = {"level1": "16KiB", "factor": 4} if compaction == "levelled" else {"smallest": "8KiB"}
