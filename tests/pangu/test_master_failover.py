@@ -108,3 +108,13 @@ def test_a_master_that_does_not_know_all_servers_yet_is_not_woken_for_a_delayed_
     due_ns = now_ns + SECOND
     wakes_ns = [effect.time_ns for effect in core.wake(due_ns) if isinstance(effect, WakeAt)]
     assert all(wake_ns > due_ns for wake_ns in wakes_ns)
+
+
+@pytest.mark.slow
+def test_appends_do_not_wait_for_a_replica_that_died_with_the_master() -> None:
+    """On four machines, three chunks in four have a replica beside the active master."""
+    text = CELL.format(seed=1, fault="{kind: machine-crash, at: 15s, target: {leader: pangu.master}}")
+    settings = ["cluster.machines_per_rack=1", "load[1].files=4", "load[1].clients=4", "duration=40s"]
+    ran = build(load_text(text, overrides=settings)).run()
+    assert ran.metrics["pangu.acknowledged_lost_count"] == 0
+    assert ran.metrics["pangu.longest_pause_s"] < 10

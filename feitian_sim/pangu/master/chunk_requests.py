@@ -419,7 +419,8 @@ class ChunkRequests:
         if not length_bytes and chunk in self._context.state.chunks.direct:
             return self._context.log(ChunkAbandoned(grant.path, chunk)) + self._handle_all_again(grant, now_ns)
         took = tuple(server for server in took if grant.taken[server] >= length_bytes)
-        for server in grant.servers:
+        # Also a server that has registered during the round: it was not asked, and its replica may be too short.
+        for server in dict.fromkeys((*grant.servers, *self._context.locations.servers(chunk))):
             if server not in took:
                 self._context.locations.remove(chunk, server)
                 self._context.orphans.add(server, (chunk,), now_ns)
@@ -502,14 +503,16 @@ class ChunkRequests:
         if not servers and self._may_have_nothing(chunk, now_ns):
             around = tuple(sorted(context.registered))
             return self._start(chunk, "look", request, ticket, version, around, around, now_ns)
-        if not servers or (len(servers) < context.replicas and not self._knows_all(chunk, now_ns)):
+        # Servers that the writer could not reach, and that have not registered, are not waited for.
+        down = [server for server in getattr(request, "exclude", ()) if server not in context.registered]
+        if not servers or (len(servers) + len(down) < context.replicas and not self._knows_all(now_ns)):
             # Replicas that are not known yet would become stale only because their servers were late.
             return [Reply(ticket, Failed(f"not every replica of chunk {chunk} is known yet", final=False))]
         return self._start(chunk, "seal" if seal else "raise", request, ticket, version, servers, servers, now_ns)
 
-    def _knows_all(self, chunk: int, now_ns: int) -> bool:
-        """Whether no more replicas of a chunk will soon be known. The writer of a log does not wait for dead servers."""
-        return self._context.settled or (chunk in self._context.state.chunks.direct and now_ns >= self._told_ns)
+    def _knows_all(self, now_ns: int) -> bool:
+        """Whether no more replicas will soon be reported. Writers do not wait for dead servers."""
+        return self._context.settled or now_ns >= self._told_ns
 
     def _start(
         self,
