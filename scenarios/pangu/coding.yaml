@@ -42,3 +42,7 @@ expect:
 
 sweep:
   pangu.redundancy: [replicas-3, rs-6-3, rs-10-4, lrc-12-2-2]
+
+expected_warnings:
+  # The baseline has replicas.
+  - pangu.coding.delay has no effect without an erasure code
