@@ -52,7 +52,7 @@ ace:
             - {kind: compute, time: 80ms}
       flavour: t-small
       instances: 2
-      scale: {min: 2, max: 12, cpu: 60%, cool_down_out: 20s, cool_down_in: 1m}
+      scale: {min: 2, max: 12, cpu: 60%, cool_down_out: 20s, cool_down_in: 1m, metric_window: 0s}  # each report alone
       routing: {affinity: true}
 
 load:
