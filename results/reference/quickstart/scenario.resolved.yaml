@@ -77,6 +77,7 @@ zhongkui:
   sign_cpu: 38us
   check_cpu: 1us
 pangu:
+  model: explicit
   masters: 3
   log:
     heartbeat: 30ms
@@ -102,6 +103,10 @@ pangu:
     retry: 1s
     give_up: 5s
   replicas: 3
+  coding:
+    delay: 5m
+    per_cluster: 32
+    rate: 800Mbit/s
   chunk_size: 64MiB
   placement: pangu
   lease: 1m
@@ -181,17 +186,24 @@ load:
     exponent: 0.9
 faults:
 - at: 5m
+  together: false
+  age: 0s
   start: 0s
   jitter: 0s
   kind: rack-power-loss
   target:
     rack: r3
   duration: 20m
+  by: rack
+  not_returning: 0.0
+  replace_after: 7d
 operations: []
 expect:
 - pangu.chunks_lost == 0
 - pangu.wrong_bytes_count == 0
 - pangu.restored_s < 20m
+expected_failures: []
+expected_warnings: []
 sweep: {}
 twin: false
 calibrated: []
