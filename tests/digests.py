@@ -102,8 +102,9 @@ OVERRIDES = {
 #: Variants that take over 2 s. ``make test-all`` compares them.
 SLOW = (
     "check/everything", "check/objects", "check/queries", "platform/day-in-the-life", "platform/noisy-neighbour",
-    "platform/online-beside-batch", "services/ecs-arrivals", "services/odps-queries", "services/rds-failover",
-    "services/rds-oltp", "shennong/detection", "validation/ford", "validation/mttdl",
+    "platform/online-beside-batch", "platform/rack-loss-end-to-end", "services/ecs-arrivals", "services/odps-queries",
+    "services/oss-steady", "services/rds-failover", "services/rds-oltp", "shennong/detection", "validation/ford",
+    "validation/mttdl",
 )  # fmt: skip
 #: For each kind of load, the facts that show that it has done work.
 _WORK_FACTS = {

@@ -53,6 +53,7 @@ def cold_database() -> Any:
     return run(RDS)
 
 
+@pytest.mark.slow
 def test_rds_dataset_is_read_from_disks(cold_database: Any) -> None:
     """order_status misses 3 leaves and up to 3 index pages: 38 to 80 ms at 12.7 ms each.
 

@@ -48,6 +48,7 @@ def test_seven_hosts_lose_data_when_four_wait_for_their_replacement():
     assert found.size_bytes.value == pytest.approx(7.3e-6 * 20e12, rel=0.15)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("settings", "expected"),
     [
@@ -120,6 +121,7 @@ def test_blocked_repairs_are_planned_once_and_resume_with_the_replacement(monkey
     assert sum(time_ns < 31 * 86400e9 for time_ns in plans) == 1
 
 
+@pytest.mark.slow
 def test_four_losses_make_as_many_chunks_unavailable_as_they_destroy():
     """Each of 583 stripes loses three of six pieces, two of them data on average: 1,166 chunks, half of the data."""
     metrics = build(load(MODELS / "replacement-wait-shown.yaml")).run().metrics

@@ -72,6 +72,7 @@ def _answer(number: int, outcome: str) -> Any:
 # Whole runs
 
 
+@pytest.mark.slow
 def test_most_seeds_end_early_and_the_others_run_to_their_end():
     early, whole = _arena(0.0), _arena(1.0)
     trials = [early.trial(seed) for seed in (0, 1)]
@@ -81,6 +82,7 @@ def test_most_seeds_end_early_and_the_others_run_to_their_end():
     assert [_run(whole, trial)[1] for trial in trials] == [_END_NS] * 2
 
 
+@pytest.mark.slow
 def test_seeds_that_run_on_are_drawn():
     arena = _arena(0.5)
     ends = [_run(arena, arena.trial(seed))[1] for seed in range(5)]

@@ -69,11 +69,12 @@ def test_the_other_package_would_be_noticed(beside: Path) -> None:
     assert (beside / "feitian_sim" / "imported").exists()
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("code", "arguments"),
     [
         (COMMAND, ["sweep", "{scenario}", *AXIS, "-j", "2"]),
-        pytest.param(COMMAND, ["sweep", "{scenario}", *AXIS, "--engine", "dask"], marks=pytest.mark.slow),
+        (COMMAND, ["sweep", "{scenario}", *AXIS, "--engine", "dask"]),
         (COMMAND, ["check", "{scenario}", "--seeds", "2", "-j", "2", "--double", "1", "--no-shrink", "-q"]),
         (DOUBLE_RUN, ["{scenario}"]),
         (DETERMINISM, ["{scenario}"]),

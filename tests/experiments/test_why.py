@@ -50,6 +50,7 @@ def _failed(results: Path) -> list[int]:
     return [int(row) for row in table.index[table.error != ""]]
 
 
+@pytest.mark.slow
 def test_a_failed_write_leads_back_to_the_power_of_the_rack_and_its_line(writes: Path) -> None:
     failed = _failed(writes)
     assert len(failed) > 5

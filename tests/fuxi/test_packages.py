@@ -46,6 +46,7 @@ def test_how_long_a_package_takes_hardly_depends_on_how_many_want_it():
     assert max(took_s(many)) < 1.3 * max(took_s(few))
 
 
+@pytest.mark.slow
 def test_without_peers_three_servers_serve_all():
     """The closed form: each byte of a chunk is read at one of three disks."""
     for peers, bound in (("false", max), ("true", min)):
@@ -77,6 +78,7 @@ def test_what_has_come_is_unpacked_before_the_worker_starts():
         assert unpacked_s == pytest.approx([2 * SIZE_BYTES / bound] * 11, rel=0.02)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("role", ["tracker", "source", "both"])
 def test_whoever_dies_all_others_get_it(role: str):
     cell = spreading(30)

@@ -87,6 +87,7 @@ def test_positioning_is_taken_from_the_capacity_at_any_size(sim: Simulation, siz
     assert found == pytest.approx(1 / cost_s, rel=0.04)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size_kb", [1000, 2000, 4000])
 def test_a_deep_queue_shortens_positioning_on_both_sides_of_the_piece_size(sim: Simulation, size_kb: int):
     disk, cost_s = make_disk(sim), 0.010 / 1.82 + size_kb * KB / (100 * MB)

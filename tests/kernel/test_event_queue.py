@@ -117,6 +117,7 @@ def test_entries_come_out_by_time_priority_and_insertion(entries, shift, every):
     assert not waiting
 
 
+@pytest.mark.slow
 def test_what_waits_is_not_moved_more_often_than_it_is_run(monkeypatch):
     simulation = Simulation()
     queue, moved = simulation._events, 0

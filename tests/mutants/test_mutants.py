@@ -33,7 +33,7 @@ _QUICK = (
     "OWN-330", "OWN-331", "OWN-333", "OWN-335", "OWN-340", "OWN-349", "OWN-350", "OWN-352", "OWN-353",
     "OWN-305", "OWN-320", "OWN-321", "OWN-327",
     "OWN-280", "OWN-281", "OWN-282", "OWN-283", "OWN-402", "OWN-410", "NW-10", "OWN-360", "OWN-361", "OWN-362", "OWN-363",
-    "OWN-329", "OWN-347", "OWN-420", "OWN-421", "OWN-422",
+    "OWN-329", "OWN-347", "OWN-450", "OWN-451", "OWN-452",
     "PB-02", "PB-03", "PB-06", "PB-07", "PB-08", "PB-11", "PB-14", "PB-25", "PB-29", "PB-30",
 )  # fmt: skip
 _SEEDS = 40
@@ -89,6 +89,7 @@ def test_what_is_shrunk_fails_again_and_again_by_the_command_and_not_without_the
     assert replays(mutant, small, here=3, elsewhere=1) == Replays(runs=4, same=4, clean=True)
 
 
+@pytest.mark.slow
 def test_a_finder_is_switched_off():
     mutant = next(one for one in MUTANTS if one.id == "OWN-16")
     assert hunted(mutant, 0, 3).finding.invariant == "NW9L"

@@ -292,7 +292,7 @@ class AgainstTheModel(RuleBasedStateMachine):
 AgainstTheModel.TestCase.settings = settings(
     max_examples=200, stateful_step_count=50, deadline=None, derandomize=True, database=None
 )
-TestTheStateAnswersAsTheModel = AgainstTheModel.TestCase
+TestTheStateAnswersAsTheModel = pytest.mark.slow(AgainstTheModel.TestCase)
 
 
 @pytest.mark.parametrize("by_hand", ["/a0000000000", "/a0000000000/"])

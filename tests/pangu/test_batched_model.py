@@ -117,6 +117,7 @@ def test_a_drain_moves_the_same_replicas_in_the_same_time():
 # Against closed forms
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("scheme", "reads"), [("replicas-3", 1), ("rs-6-3", 6)])
 def test_one_pipe_takes_the_bytes_that_are_read_over_its_rate(scheme, reads):
     pangu = {"redundancy": scheme, "repair": {"per_cluster": 1, "rate": "100MB/s", "dispatch_cost": "0s"}}

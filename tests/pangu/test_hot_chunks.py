@@ -104,6 +104,7 @@ def test_copies_that_are_not_read_are_dropped_and_their_space_is_free() -> None:
     assert got == SIZE
 
 
+@pytest.mark.slow
 def test_no_reader_loses_a_byte_when_a_server_with_a_copy_dies() -> None:
     """Readers go on elsewhere; a copy counts for nothing in repair, and dies with its process."""
     bench = _bench(hot=HOT)

@@ -80,6 +80,7 @@ def test_a_kind_that_does_not_exist_is_refused_where_it_is_named(tmp_path: Path)
     assert "there is no machine kind 'nwe'; did you mean new?" in str(caught.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("name", "even"), [("crush", True), ("rendezvous", True), ("pangu", True), ("random", False)])
 def test_policies_that_weigh_machines_fill_them_evenly(name: str, even: bool) -> None:
     """Half of 40 machines have three times the space: equal numbers of chunks fill the small ones three times as far."""

@@ -75,6 +75,7 @@ def test_nothing_of_the_job_figures_sticks_out_or_is_covered(drawings: dict[str,
         assert drawing.figure.axes[-1].get_xlabel()
 
 
+@pytest.mark.slow
 def test_the_same_jobs_give_the_same_bytes(evidence: Evidence) -> None:
     """Layouts and orders do not depend on anything but the facts."""
     for name in ("job-gantt", "job-dag"):
@@ -84,6 +85,7 @@ def test_the_same_jobs_give_the_same_bytes(evidence: Evidence) -> None:
         assert first.image("svg") == second.image("svg")
 
 
+@pytest.mark.slow
 def test_resources_are_shares_of_what_there_is(drawings: dict[str, Drawing]) -> None:
     """Granted, held and used lie in this order below the capacity; a resource that nobody wants has no panel."""
     shown = rows(drawings["resources"], "memory")

@@ -143,11 +143,11 @@ def test_a_disk_is_busy_for_its_requests_and_its_transfers(sim: Simulation) -> N
     assert math.isnan(latency[1])
     assert bulk == [0, 0]
     assert moved == [4 * MB]
+    far = readers(target.machine, "disk.busy_ratio", "machine.received_bytes_per_s")
     center.network.transfer(
         disk.machine, target.machine, 100 * MB, disks_read=disk.read_links, disks_write=target.write_links,
         cap_bps=8 * 50 * MB, owner=process.owner, on_done=lambda _: None, on_fail=lambda *_: None,
     )  # fmt: skip
-    far = readers(target.machine, "disk.busy_ratio", "machine.received_bytes_per_s")
     sim.run_until(2 * SECOND)
     assert read(sim, *of_disk)[0] == pytest.approx([0.5, 0], rel=0.01)
     assert read(sim, *far) == [pytest.approx([0, 0.5], rel=0.01), pytest.approx([50 * MB], rel=0.01)]

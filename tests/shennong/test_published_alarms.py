@@ -16,6 +16,7 @@ from feitian_sim.shennong.alarms import AlarmBook
 from feitian_sim.shennong.rules import RULES
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("name", "published"),
     [
@@ -35,6 +36,7 @@ def test_alarms_on_series_of_cloud_machines(
     assert tuple(counted_samples(loaded, series).values()) == published
 
 
+@pytest.mark.slow
 def test_fail_slow_disks_are_found_by_what_is_expected_at_their_load() -> None:
     """315 slow disks among 41,000, as in the test set of Perseus (FAST 2023), and its order of methods.
 

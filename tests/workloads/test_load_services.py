@@ -287,6 +287,7 @@ def test_z3_every_attempt_is_refused_for_its_reason_and_users_do_not_notice() ->
     assert ran.metrics["nuwa.failed_count"] == 0
 
 
+@pytest.mark.slow
 def test_what_a_sleeping_judge_lets_through_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     running = platform(ATTACK, "40s")
     monkeypatch.setattr(running.authorizer, "check", lambda *_: Verdict("", 0))

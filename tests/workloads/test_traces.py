@@ -372,6 +372,7 @@ def test_workflows_have_the_published_counts(data_dir: Path) -> None:
     assert account.dropped == {}
 
 
+@pytest.mark.slow
 @pytest.mark.data
 @pytest.mark.parametrize("name", ["FB-2009_0.tsv.gz", "FB-2010_paths_0-12h.tsv.gz"])
 def test_swim_has_the_published_counts(data_dir: Path, name: str) -> None:

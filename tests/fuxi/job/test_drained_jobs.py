@@ -12,6 +12,7 @@ from feitian_sim.kernel import GIB, SECOND
 ONE = (1000, 2 * GIB, 0)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("of_master", [False, True])
 @pytest.mark.parametrize("kill_after_s", [None, 0.01, 5, 19.9])
 def test_a_drain_fails_no_instance(of_master: bool, kill_after_s: float | None) -> None:

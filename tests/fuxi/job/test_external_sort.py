@@ -62,6 +62,7 @@ def test_a_sort_takes_the_time_of_its_bytes_and_of_the_moves_of_the_head() -> No
     assert phases["reduce"]["read_s"] == pytest.approx(fetch_s + spill_s, rel=0.001)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("at_s", [12, 20, 60])
 def test_a_sort_survives_a_machine_that_goes_down(at_s: int) -> None:
     """While maps spill, while reduces fetch parts, and while they merge."""

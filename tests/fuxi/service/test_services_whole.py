@@ -82,6 +82,7 @@ def test_a_machine_that_is_cut_off_stops_serving_before_another_begins(seconds: 
     assert bench.done[True] > 30 * 30
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seconds", [5, 20, 40])
 def test_a_process_that_is_paused_beyond_its_lease_serves_nothing_when_it_wakes_up(seconds: int) -> None:
     """It notices by the clock, in the middle of whatever it was doing, before it answers or writes anything."""
@@ -137,6 +138,7 @@ def test_a_service_master_that_is_killed_while_it_migrates_loses_and_doubles_not
     assert sorted(bench.server.core.pool.workers) == workers
 
 
+@pytest.mark.slow
 def test_the_fail_over_of_a_service_master_interrupts_no_worker() -> None:
     """Leases outlast it: nothing is unloaded, no request fails."""
     bench = ServiceBench()
@@ -184,6 +186,7 @@ def test_f5_a_hot_range_is_split_and_spread_under_load() -> None:
     assert bench.owners.whole()
 
 
+@pytest.mark.slow
 def test_a_machine_that_is_disabled_gives_its_partitions_away_before_its_workers_end() -> None:
     """Nothing is ever unserved for longer than a move takes."""
     bench = ServiceBench()

@@ -36,6 +36,7 @@ def _lost_chunks(layout: Layout, failed: set[int]) -> int:
     return sum(mask >> one & 1 and code.reads(one, mask) is None for mask in masks for one in range(code.data_count))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 def test_every_policy_places_wide_stripes_on_different_servers(kind: str) -> None:
     layout = _layout("lrc-12-2-2", {"kind": kind, "machine_window": 32} if kind == "node-group" else kind, 18, 4, 6000)

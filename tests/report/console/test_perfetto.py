@@ -74,6 +74,7 @@ def test_calls_that_are_left_out_are_counted(copy: Path, capsys: pytest.CaptureF
     assert told["slices"]["fault"] == 2
 
 
+@pytest.mark.slow
 def test_a_run_that_cannot_be_repeated_is_exported_only_without_calls(copy: Path, capsys: pytest.CaptureFixture[str]):
     scenario = copy / "scenario.resolved.yaml"
     scenario.write_text(scenario.read_text(encoding="utf-8").replace("r3/m1", "r3/m2"), encoding="utf-8")

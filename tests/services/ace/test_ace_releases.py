@@ -77,6 +77,7 @@ def test_back_again_by_hand_also_in_the_middle_of_a_release():
     assert not [page for page in bench.facts("ace.page") if page["error"]]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("drain_s", [0, 2, 3, 5])
 def test_errors_while_releasing_are_the_requests_between_the_end_of_an_instance_and_the_news_of_it(drain_s):
     """Published: deis/controller #1254, 5 to 100 errors of 100 requests/s without a wait, none with ``sleep 5``; AWS load

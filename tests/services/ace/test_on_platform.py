@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 import numpy as np
+import pytest
 
 from feitian_sim.dayu.facts import Installed
 from feitian_sim.scenario import build, load_text
@@ -113,6 +114,7 @@ def test_pages_use_tables_objects_and_databases_as_their_steps_say():
     assert 5 <= np.count_nonzero(took_s > 1.4 * np.median(took_s)) <= 20
 
 
+@pytest.mark.slow
 def test_an_alarm_says_that_pages_end_with_errors():
     def alarms(errors: str) -> int:
         text = TEXT.replace("start: 1s}", f"start: 1s, errors: {errors}}}") + ALARM

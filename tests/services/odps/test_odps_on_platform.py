@@ -45,6 +45,7 @@ def test_no_statement_fails_while_masters_get_another_version():
     assert statements["time_s"].max() > installed["time_s"].max(), "queries go on after it"
 
 
+@pytest.mark.slow
 def test_an_alarm_says_that_queries_wait_for_their_project():
     def alarms(clients: str) -> int:
         platform = build(load_text(TEXT.replace("CLIENTS", clients) + ALARM))

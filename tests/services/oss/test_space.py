@@ -69,6 +69,7 @@ def test_a_shared_file_is_rewritten_when_less_than_half_of_it_is_left():
     assert bench.rows("oss_files") == bench.rows("oss_unfinished") == bench.rows("oss_objects") == 0
 
 
+@pytest.mark.slow
 def test_an_object_is_read_while_its_file_is_rewritten():
     """A hundred reads of each of ten objects, whose neighbours are deleted."""
     bench = bench_of()
@@ -98,6 +99,7 @@ def test_an_overwritten_object_gives_its_old_bytes_back():
     assert (sample["stored_bytes"], sample["living_bytes"]) == (3 * MIB, 3 * MIB)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("size_bytes", [100_000, 3 * MIB, 20 * MIB])
 def test_what_dead_servers_have_left_is_collected(size_bytes):
     """A server dies again and again while objects are written, overwritten and deleted."""

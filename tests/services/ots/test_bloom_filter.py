@@ -16,6 +16,7 @@ def hashes(prefix):
     return [key_hash(b"%s%d" % (prefix, number)) for number in range(KEYS)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("bits", "probes", "published"), [(10, 7, 0.0082), (8, 6, 0.0216), (5, 3, 0.092)])
 def test_errors_are_those_of_the_closed_form(bits, probes, published):
     """(1 - e^(-k/b))^k; the values are published for the same numbers of bits and about as many probes."""

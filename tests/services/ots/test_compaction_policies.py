@@ -9,6 +9,7 @@ from feitian_sim.testing import check_compaction_policy
 from feitian_sim.testing.compaction import PaperPartition
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", POLICIES)
 def test_each_policy_keeps_the_rules(kind):
     check_compaction_policy(POLICIES[kind]())

@@ -75,6 +75,7 @@ def test_rows_of_the_beginning_are_there_without_being_written():
     assert list(bench.file.blocks) == [1], "only the header of the first boot is written"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", range(6))
 def test_committed_transactions_survive_crashes_and_others_leave_nothing(seed):
     """Random transactions, checkpoints and crashes beside a dict. What was not flushed is lost, or torn, at random."""
