@@ -21,8 +21,8 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, field, replace
-from typing import Any
+from dataclasses import KW_ONLY, dataclass, field, replace
+from typing import Any, Literal
 
 import numpy as np
 import numpy.typing as npt
@@ -379,6 +379,21 @@ class Kinds:
     tables: Callable[[Tables], Mapping[str, Tables]]
 
 
+#: The class of a metric. Each class has rules that a property test holds all metrics to.
+#:
+#: - ``loss``: data or acknowledged work that is gone. 0 unless the scenario causes it.
+#: - ``failure``: errors, outages and stalls that users or operators see. 0 or absent unless the scenario causes them.
+#: - ``balance``: the remainder of an accounting identity. Always 0.
+#: - ``duration``: a latency, or the time that something took. Never negative.
+#: - ``rate``: an amount per unit of time.
+#: - ``total``: a count or sum over the run.
+#: - ``share``: a part of a whole, in [0, 1].
+#: - ``level``: any other value, such as a size at the end of the run, a price, or a ratio that can exceed 1.
+Category = Literal["loss", "failure", "balance", "duration", "rate", "total", "share", "level"]
+#: The direction in which a metric is better.
+Direction = Literal["lower", "higher"]
+
+
 @dataclass(frozen=True, slots=True)
 class Metric:
     """A measure of a run: ``id`` is ``<part>.<noun>_<unit>``, ``definition`` says how it is computed from facts."""
@@ -387,6 +402,16 @@ class Metric:
     unit: str
     definition: str
     compute: Callable[[Tables], Measured]
+    _: KW_ONLY
+    #: Its name in tables and on axes, without the unit or a statistic: ``time at risk``.
+    label: str = ""
+    category: Category = "level"
+    #: None if neither direction is better.
+    better: Direction | None = None
+    #: Whether summaries and comparisons show it by default; for a metric with statistics, which of them.
+    headline: bool | tuple[str, ...] = False
+    #: Whether it is a maximum or percentile of periodic samples, and so depends on ``sample_every``.
+    sampled: bool = False
     #: Whether ``compute`` returns many values, which are then shown as statistics.
     statistics: bool = False
     #: Whether the 99.9th percentile is among the statistics.
