@@ -91,7 +91,7 @@ def _print(document: dict[str, Any], directory: Path) -> None:
         columns = ("", *(one["label"] for one in some))
         print_table(columns, table_rows({**document, "variants": some}), right=tuple(range(1, len(columns))))
     if "incidents_seen" in variants[0]["methods"]["plain"]:
-        horizon = quantity(variants[0]["horizon_s"], "s").replace("1 years", "a year", variants[0]["horizon_s"] < 4e7)
+        horizon = quantity(variants[0]["horizon_s"], "s").replace("1 year", "a year", variants[0]["horizon_s"] < 3.2e7)
         click.echo(f"{document['runs']} simulated runs of {horizon} for each variant, same failures; 95 % intervals")
     for line in filter(None, (*remarks(document), target_words(document))):
         click.echo(line)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import io
 import json
 import sys
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Literal
 
 import click
@@ -57,43 +57,13 @@ def _escaped(cell: str) -> str:
     return escape(cell)
 
 
-def number(value: float | int | None) -> str:
-    """A value as text: up to six significant digits, thousands separated."""
-    if value is None:
-        return "-"
-    if isinstance(value, int) or (value == int(value) and abs(value) < 1e15):
-        return f"{int(value):,}"
-    return f"{value:,.6g}" if not 1e6 <= abs(value) < 1e15 else f"{value:,.0f}"
-
-
-_SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
-    "s": ((86400 * 365.25, "years"), (86400, "d"), (3600, "h"), (60, "min"), (1, "s"), (1e-3, "ms"), (1e-6, "us")),
-    "bytes": ((1e15, "PB"), (1e12, "TB"), (1e9, "GB"), (1e6, "MB"), (1e3, "kB"), (1, "B")),
-    "bytes_per_s": ((1e12, "TB/s"), (1e9, "GB/s"), (1e6, "MB/s"), (1e3, "kB/s"), (1, "B/s")),
-    "bps": ((1e12, "Tbit/s"), (1e9, "Gbit/s"), (1e6, "Mbit/s"), (1e3, "kbit/s"), (1, "bit/s")),
-}
-
-
-_SCALES_OF: Mapping[str, str] = {"B": "bytes", "B/s": "bytes_per_s", "bit/s": "bps"}
+def number(value: float | None) -> str:
+    """:func:`~feitian_sim.kernel.number_format.format_number`, imported on use: ``--help`` must not load numpy."""
+    return quantity(value, "")
 
 
 def quantity(value: float | None, unit: str) -> str:
-    """A value with a unit that suits its size: ``23.2 min``, ``440 MB/s``; ``> 37 min`` for a lower bound."""
-    from feitian_sim.kernel.metric import AtLeast
+    """:func:`~feitian_sim.kernel.number_format.format_quantity`, imported on use: ``--help`` must not load numpy."""
+    from feitian_sim.kernel.number_format import format_quantity
 
-    if value is None:
-        return "-"
-    if isinstance(value, AtLeast):
-        return f"> {quantity(float(value), unit)}"
-    if value == float("inf"):
-        return "?"
-    if unit == "ratio":
-        return f"{value * 100:.4g} %"
-    scales = _SCALES.get(_SCALES_OF.get(unit, unit))
-    if scales is None:
-        return f"{number(value)} {unit}".rstrip()
-    size = abs(value)
-    factor, name = next(((factor, name) for factor, name in scales if size >= factor), scales[-1])
-    if size == 0:
-        factor, name = 1, next(name for factor, name in scales if factor == 1)
-    return f"{value / factor:.4g} {name}"
+    return format_quantity(value, unit)

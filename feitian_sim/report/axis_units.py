@@ -69,19 +69,6 @@ def round_window_s(duration_s: float, windows: int) -> float:
     return math.ceil(wanted_s / 86400) * 86400.0
 
 
-def clock(seconds: float) -> str:
-    """A time for a legend: ``32.1 s``, ``10 min 32 s``, ``2 h 05 min``, ``12.3 d``."""
-    if seconds < 60:
-        return f"{seconds:.3g} s"
-    if seconds < 3600:
-        minutes, rest = divmod(round(seconds), 60)
-        return f"{minutes} min {rest:02d} s" if rest else f"{minutes} min"
-    if seconds < 86400:
-        hours, rest = divmod(round(seconds / 60), 60)
-        return f"{hours} h {rest:02d} min" if rest else f"{hours} h"
-    return f"{seconds / 86400:.1f} d"
-
-
 def _largest_below(scales: tuple[Scale, ...], value: float) -> Scale:
     fitting = [scale for scale in scales if scale.factor <= abs(value)]
     return fitting[-1] if fitting else scales[0]

@@ -19,8 +19,9 @@ from matplotlib.ticker import NullFormatter
 
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import read_columns
-from feitian_sim.report.axis_units import Scale, clock, run_time, scale_of
+from feitian_sim.report.axis_units import Scale, run_time, scale_of
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
 from feitian_sim.report.figures import detection, service_operations
 from feitian_sim.report.figures.latency import Took, latency_panel, percentile_curves, percentile_windows, took_by
@@ -358,7 +359,7 @@ def latency_curves(compared: Compared) -> Drawing | Omitted:
         "latency-curves",
         "Latency over time",
         "Median and 99th percentile of the duration of the operations that ended in each window of "
-        f"{clock(float(windows[1]))}, for each variant; faults and phases are those of {shown_first}, run 0."
+        f"{format_seconds(float(windows[1]))}, for each variant; faults and phases are those of {shown_first}, run 0."
         + runs_words(first),
     )
 

@@ -10,10 +10,10 @@ from typing import Any
 from feitian_sim.experiments.metric_directions import GOALS
 from feitian_sim.experiments.summary import measured
 from feitian_sim.kernel.metric import without_kind
+from feitian_sim.kernel.number_format import format_number
 from feitian_sim.report.comparison import Compared
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.html import filled, shown_figure
-from feitian_sim.report.number_format import value_text
 
 
 def comparison_page(folder: Path, drawings: Sequence[Drawing]) -> str:
@@ -67,7 +67,7 @@ def _reference(found: Mapping[str, Any] | None, labels: Sequence[str]) -> dict[s
     if found is None:
         return None
     values = [found["values"].get(label) for label in labels]
-    return {"quantity": found["quantity"], "cells": ["" if one is None else value_text(one) for one in values]}
+    return {"quantity": found["quantity"], "cells": ["" if one is None else format_number(one) for one in values]}
 
 
 def _cell(row: Mapping[str, Any], label: str, baseline: float | None) -> dict[str, Any]:
@@ -86,8 +86,8 @@ def _cell(row: Mapping[str, Any], label: str, baseline: float | None) -> dict[st
     found = cell.get("difference")
     bounds = found and found["interval"]
     return {
-        "value": value_text(measured(cell)),
-        "interval": f"{value_text(low_high[0])} … {_edge(low_high[1])}" if low_high else "one run",
+        "value": format_number(measured(cell)),
+        "interval": f"{format_number(low_high[0])} … {_edge(low_high[1])}" if low_high else "one run",
         "difference": _difference(found, baseline) if found else "",
         "bounds": _bounds(found, baseline),
         "certain": bool(bounds and ((bounds[0] or 0) > 0 or (bounds[1] or 0) < 0)),
@@ -113,7 +113,7 @@ def _bounds(found: Mapping[str, Any] | None, baseline: float | None) -> str:
 
 
 def _edge(bound: float | None) -> str:
-    return "?" if bound is None else value_text(bound)
+    return "?" if bound is None else format_number(bound)
 
 
 def _percent(share: float) -> str:

@@ -13,12 +13,12 @@ from operator import attrgetter
 from typing import Any
 
 from feitian_sim.experiments.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
-from feitian_sim.report.axis_units import clock
+from feitian_sim.kernel.number_format import format_number, format_seconds
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.gallery import Gallery
 from feitian_sim.report.incident_chain import chain, spans_layers
 from feitian_sim.report.incident_phases import phases
-from feitian_sim.report.number_format import found_text, interval_text, value_text, verdict_text
+from feitian_sim.report.number_format import found_text, interval_text, verdict_text
 from feitian_sim.report.run_data import Evidence, Quantity
 
 #: Manifest entries that describe the environment in which the results were made.
@@ -50,8 +50,8 @@ def page(evidence: Evidence, shown: Gallery) -> str:
         rollouts=_rollout_rows(evidence),
         figures=[shown_figure(drawing) for drawing in shown.drawings],
         omitted=shown.omitted,
-        duration=clock(evidence.duration_s),
-        warmup=clock(evidence.warmup_s) if evidence.warmup_s else "",
+        duration=format_seconds(evidence.duration_s),
+        warmup=format_seconds(evidence.warmup_s) if evidence.warmup_s else "",
         traces=_trace_rows(evidence),
         versions=evidence.manifest.get("versions", {}),
         made_on={name: evidence.manifest[name] for name in _MADE_ON if evidence.manifest.get(name) not in (None, "")},
@@ -105,7 +105,7 @@ def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
             rows.append(
                 {
                     "metric": quantity.metric,
-                    "value": value_text(quantity.value),
+                    "value": format_number(quantity.value),
                     "unit": quantity.unit,
                     "interval": interval_text(quantity),
                     "definition": definition,
@@ -120,8 +120,8 @@ def _phase_rows(evidence: Evidence) -> list[dict[str, str]]:
     for phase in phases(evidence.runs[0], evidence.duration_s) if evidence.runs else ():
         if phase.name == "fault":
             fault_s = phase.time_s
-        since = "" if phase.name == "fault" else clock(phase.time_s - fault_s)
-        rows.append({"name": phase.name, "time": clock(phase.time_s), "after": since, "meaning": phase.meaning})
+        since = "" if phase.name == "fault" else format_seconds(phase.time_s - fault_s)
+        rows.append({"name": phase.name, "time": format_seconds(phase.time_s), "after": since, "meaning": phase.meaning})
     return rows
 
 
@@ -135,8 +135,8 @@ def _chain_rows(evidence: Evidence) -> list[dict[str, str]]:
         {
             "layer": link.layer,
             "what": link.what,
-            "after": clock(link.start_s - start_s),
-            "took": clock(link.end_s - link.start_s) if link.end_s is not None else "not ended",
+            "after": format_seconds(link.start_s - start_s),
+            "took": format_seconds(link.end_s - link.start_s) if link.end_s is not None else "not ended",
             "cause": link.cause,
         }
         for link in links
@@ -148,7 +148,7 @@ def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:
     return [
         {
             "what": one.what,
-            "began": clock(one.began_s),
+            "began": format_seconds(one.began_s),
             "outcome": _outcome(one),
             "reason": one.reason,
             "hit": one.machines_hit,
@@ -160,10 +160,10 @@ def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:
 
 def _outcome(rollout: RolloutHistory) -> str:
     if rollout.paused_s is not None:
-        return f"paused since {clock(rollout.paused_s)}"
+        return f"paused since {format_seconds(rollout.paused_s)}"
     if rollout.ended_s is None:
         return "under way at the end of the run"
-    return f"{rollout.outcome} after {clock(rollout.ended_s - rollout.began_s)}"
+    return f"{rollout.outcome} after {format_seconds(rollout.ended_s - rollout.began_s)}"
 
 
 def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
@@ -176,8 +176,8 @@ def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
         "version": first.version,
         "processes": reached(batches),
         "batches": len(batches),
-        "began": clock(first.ordered_s),
-        "took": clock(max(got_s) - first.ordered_s) if got_s else "",
+        "began": format_seconds(first.ordered_s),
+        "took": format_seconds(max(got_s) - first.ordered_s) if got_s else "",
         "gates": "way back" if first.is_back else "".join(against[-1:]) or (f"{passed} passed" if passed else "none"),
     }
 

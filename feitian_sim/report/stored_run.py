@@ -18,8 +18,8 @@ from feitian_sim.experiments.results import Results
 from feitian_sim.experiments.why import chosen
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column, read_columns
-from feitian_sim.report.axis_units import clock
 
 _AGAIN = "run the scenario again"
 #: Signs between the names in the target of a fault or in the subject of an alarm.
@@ -77,8 +77,12 @@ class StoredRun:
     def check_span(self, from_s: float, to_s: float) -> None:
         """Raise ScenarioError for times that have nothing of the run between them."""
         if from_s >= min(to_s, self.duration_s):
-            end = f"--to, {clock(to_s)}" if to_s <= self.duration_s else f"the end of the run, {clock(self.duration_s)}"
-            raise ScenarioError(f"--from is {clock(from_s)}: it must be before {end}")
+            end = (
+                f"--to, {format_seconds(to_s)}"
+                if to_s <= self.duration_s
+                else f"the end of the run, {format_seconds(self.duration_s)}"
+            )
+            raise ScenarioError(f"--from is {format_seconds(from_s)}: it must be before {end}")
 
     def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
         """Some columns of a table; empty if no such fact happened. Raises NotRecorded for a table without one of them."""

@@ -16,7 +16,8 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 from matplotlib.transforms import ScaledTranslation
 
-from feitian_sim.report.axis_units import Scale, clock, run_time
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import MARK_ROW_POINTS, Sheet
 from feitian_sim.report.incident_phases import Phase, Window, fault_windows, phases
 from feitian_sim.report.run_data import Evidence
@@ -174,7 +175,7 @@ def _phases(sheet: Sheet, told: tuple[Phase, ...], scale: Scale, duration_s: flo
         _above(sheet, [x], row, marker, MARK_GREY)
         sheet.note_span(phase.name, phase.time_s, phase.time_s)
     for name, (marker, dash) in _MARKS.items():
-        times = [clock(phase.time_s) for phase in told if phase.name == name]
+        times = [format_seconds(phase.time_s) for phase in told if phase.name == name]
         if times:
             handle = Line2D([], [], color=MARK_GREY, linewidth=0.6, linestyle=dash, marker=marker, markersize=3)
             sheet.mark(f"{name} at {', '.join(times)}" if len(times) < 3 else f"{name} ({len(times)} times)", handle)

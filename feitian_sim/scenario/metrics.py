@@ -56,6 +56,20 @@ class MetricTable:
             raise ValueError(f"{head} has no statistic {tail!r}{suggestion(tail, allowed)}")
         return metric, tail
 
+    def label(self, name: str) -> str:
+        """The name of a value for people: ``read latency, p99`` for ``pangu.read_latency_s.p99``.
+
+        The name itself if the metric is unknown or has no label.
+        """
+        try:
+            metric, statistic = self.split(name)
+        except ValueError:
+            return name
+        if not metric.label:
+            return name
+        label = f"{metric.label} ({kind_of(name)})" if kind_of(name) else metric.label
+        return label if statistic is None else f"{label}, {'p99.9' if statistic == 'p999' else statistic}"
+
     def _of_kind(self, name: str) -> tuple[Metric, str | None]:
         """``hardware.disk_use_ratio[new].mean``: a metric for the machines of one kind."""
         metric, statistic = self.split(without_kind(name))

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 import pytest
 
-from feitian_sim.report.axis_units import amount, clock, latency, rate, round_window_s, run_time
+from feitian_sim.report.axis_units import amount, latency, rate, round_window_s, run_time
 from feitian_sim.report.series import counts, edges, held, over_runs, peaks, spread_rate, thinned, window_percentiles
 
 
@@ -84,13 +84,3 @@ def test_axes_get_units_with_few_digits() -> None:
     assert [run_time(seconds).unit for seconds in (60, 1800, 7200, 86_400, 31e6)] == ["s", "min", "min", "h", "d"]
     assert round_window_s(3600, 120) == 30.0
     assert round_window_s(31_557_600, 120) == 4 * 86_400.0
-
-
-def test_times_in_legends_are_read_at_a_glance() -> None:
-    assert [clock(seconds) for seconds in (0.25, 600, 904, 7500, 200_000)] == [
-        "0.25 s",
-        "10 min",
-        "15 min 04 s",
-        "2 h 05 min",
-        "2.3 d",
-    ]

@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.dayu.plan import PACKAGE, Batch
 from feitian_sim.experiments.rollout import Kept, Steered, offered_answers
 from feitian_sim.experiments.rollout_history import BatchHistory, RolloutHistory, reached
-from feitian_sim.report.axis_units import clock
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.page import document
 from feitian_sim.report.machine_views import Category, View, listed_changes
 from feitian_sim.report.stored_run import StoredRun
@@ -83,7 +83,7 @@ def _summary(kept: Kept, rollout: RolloutHistory, alarms: Sequence[Sequence[Any]
     if gate is not None:
         batch = gate.batch
         lines = [
-            ("Gate", f"at {clock(gate.at_s)}: {batch.role} {batch.version} runs on {_some(batch.machines)}"),
+            ("Gate", f"at {format_seconds(gate.at_s)}: {batch.role} {batch.version} runs on {_some(batch.machines)}"),
             ("Found", gate.found or "no alarm, and every process serves"),
             ("Away", _some(gate.away)),
         ]

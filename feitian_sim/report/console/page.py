@@ -14,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.report.axis_units import clock
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
@@ -95,9 +95,8 @@ def document(run: StoredRun, from_s: float = 0.0, to_s: float = inf, more_views:
             "not show them as missing. Run it again with a shorter sample_every."
         )
     if from_s > 0 or to_s < run.duration_s:
-        notices.append(
-            f"The list and the stories have the facts from {clock(from_s)} to {clock(min(to_s, run.duration_s))}."
-        )
+        span = f"{format_seconds(from_s)} to {format_seconds(min(to_s, run.duration_s))}"
+        notices.append(f"The list and the stories have the facts from {span}.")
     cut = [kind for kind in wanted if len(kept[kind]) < len(wanted[kind])]
     if cut:
         notices.append(

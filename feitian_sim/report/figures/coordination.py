@@ -5,8 +5,9 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
-from feitian_sim.report.axis_units import Scale, clock, latency, round_window_s
+from feitian_sim.report.axis_units import Scale, latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
 from feitian_sim.report.figures.operations import longest_open_s, slowest, step_series
 from feitian_sim.report.figures.throughput import runs_words
@@ -103,7 +104,7 @@ def _slowest(evidence: Evidence, name: str, windows: Floats) -> Series:
 
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
-        f"Reads and writes of Nuwa's clients that succeeded, in windows of {clock(window_s)}; below, the longest of "
-        "those that ended in each window, from the request to the answer, all retries included. A triangle at the end: "
-        "the oldest of those that nobody had answered, if older than a window." + runs_words(evidence)
+        f"Reads and writes of Nuwa's clients that succeeded, in windows of {format_seconds(window_s)}; below, the "
+        "longest of those that ended in each window, from the request to the answer, all retries included. A triangle at "
+        "the end: the oldest of those that nobody had answered, if older than a window." + runs_words(evidence)
     )

@@ -12,7 +12,8 @@ from matplotlib.patheffects import withStroke
 from matplotlib.ticker import MaxNLocator
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, critical_path, graph_of, most_eventful_job, tasks_of
 from feitian_sim.report.run_data import Evidence
@@ -121,5 +122,5 @@ def _short(name: str) -> str:
 def _caption(job: str, tasks: Mapping[str, ShownTask], path: list[str], length_s: float) -> str:
     return (
         f"The {len(tasks)} tasks of {job}, each right of all that it waits for; a larger dot has more instances. "
-        f"Critical path: the chain of {len(path)} tasks that took longest, {clock(length_s)} in all."
+        f"Critical path: the chain of {len(path)} tasks that took longest, {format_seconds(length_s)} in all."
     )

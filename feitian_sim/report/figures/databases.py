@@ -5,7 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.report.axis_units import clock, latency
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import latency
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.service_operations import rates_panel
@@ -61,6 +62,6 @@ def _lag_panel(sheet: Sheet, evidence: Evidence) -> None:
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Transactions that have committed, by kind, and those that were given up; percentiles of how long a commit took "
-        f"that was answered in each window of {clock(window_s)}, until its record was durable wherever it must be; the "
-        "lag of read replicas as they say themselves." + runs_words(evidence)
+        f"that was answered in each window of {format_seconds(window_s)}, until its record was durable wherever it must "
+        "be; the lag of read replicas as they say themselves." + runs_words(evidence)
     )

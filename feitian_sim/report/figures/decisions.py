@@ -5,7 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale, clock, latency, round_window_s
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale, latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
 from feitian_sim.report.figures.operations import step_series
 from feitian_sim.report.figures.throughput import runs_words
@@ -66,5 +67,5 @@ def _windowed(run: Tables, windows: Floats) -> tuple[Floats, Floats, Floats]:
 def _caption(window_s: float) -> str:
     return (
         "Simulated time from a request's arrival at the FuxiMaster until it has been decided, queueing included, in "
-        f"windows of {clock(window_s)}; below, requests decided per second."
+        f"windows of {format_seconds(window_s)}; below, requests decided per second."
     )

@@ -8,7 +8,8 @@ import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import clock, latency, round_window_s
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import latency, round_window_s
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.figures.operations import longest_open_s, operation_names, selected
 from feitian_sim.report.figures.throughput import runs_words
@@ -140,7 +141,7 @@ def _operations(evidence: Evidence, name: str) -> int:
 def _caption(evidence: Evidence, window_s: float, names: list[str]) -> str:
     return (
         f"Percentiles of the duration of successful operations ({', '.join(names)}) that ended in each window of "
-        f"{clock(window_s)}. A percentile is left out of windows with too few operations to make it up: 20 for p95, "
-        "100 for p99. A triangle at the end: the oldest operation that had not ended, if older than a window."
+        f"{format_seconds(window_s)}. A percentile is left out of windows with too few operations to make it up: 20 for "
+        "p95, 100 for p99. A triangle at the end: the oldest operation that had not ended, if older than a window."
         + runs_words(evidence)
     )

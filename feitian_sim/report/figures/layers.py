@@ -8,7 +8,8 @@ from matplotlib.layout_engine import ConstrainedLayoutEngine
 from matplotlib.patheffects import withStroke
 from matplotlib.ticker import FixedLocator
 
-from feitian_sim.report.axis_units import Scale, clock, run_time
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.incident_chain import Link, chain, spans_layers
 from feitian_sim.report.run_data import Evidence
@@ -63,7 +64,7 @@ def _bar(sheet: Sheet, panel: Panel, link: Link, row: int, start_s: float, durat
         LineCollection([[(begin, row), (end, row)]], colors=colour, linewidths=6, capstyle="butt", zorder=3)
     )
     axes.plot([begin], [row], marker="|", markersize=6, color=colour, zorder=3)
-    text = f" {clock(end_s - link.start_s)}" + ("" if link.end_s is not None else ", not ended")
+    text = f" {format_seconds(end_s - link.start_s)}" + ("" if link.end_s is not None else ", not ended")
     label = axes.annotate(text, (end, row), va="center", fontsize=5.5, zorder=4)
     label.set_path_effects([withStroke(linewidth=1.5, foreground="white")])
     sheet.note(panel, f"{link.layer}: {link.what}", Series(np.array([link.start_s, end_s]), np.array([row, row])))

@@ -6,7 +6,8 @@ import numpy as np
 from matplotlib.ticker import LogLocator, NullFormatter
 
 from feitian_sim.kernel.metric import Column, Tables, rows
-from feitian_sim.report.axis_units import Scale, amount, clock, run_time
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale, amount, run_time
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
 from feitian_sim.report.figures.completion import shares
 from feitian_sim.report.figures.throughput import runs_words
@@ -70,12 +71,7 @@ def _left(run: Tables, moved: dict[str, Column]) -> Series:
 
 
 def _label(rounds: int, down_s: float) -> str:
-    return f"{rounds} round{'s' if rounds > 1 else ''}, down {_short(down_s)}"
-
-
-def _short(seconds: float) -> str:
-    """A short time for a legend: ``164 ms``, ``1.6 s``."""
-    return f"{1000 * seconds:.0f} ms" if seconds < 1 else clock(seconds)
+    return f"{rounds} round{'s' if rounds > 1 else ''}, down {format_seconds(down_s)}"
 
 
 def _durations(sheet: Sheet, down_s: Floats, took_s: Floats) -> None:

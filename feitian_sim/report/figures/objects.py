@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import numpy as np
 
-from feitian_sim.report.axis_units import amount, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import amount
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import Took, add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.operations import longest_open_s
@@ -72,7 +73,7 @@ def _took(op: str, is_large: bool) -> Took:
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Operations on objects that succeeded, by kind, and those that ended with an error; percentiles of how long "
-        f"reads and writes took that ended in each window of {clock(window_s)}, tries and parts included; large: above "
-        "1 MiB; bytes in the files of the store, without replicas, and those of them that belong to objects."
+        f"reads and writes took that ended in each window of {format_seconds(window_s)}, tries and parts included; "
+        "large: above 1 MiB; bytes in the files of the store, without replicas, and those of them that belong to objects."
         + runs_words(evidence)
     )

@@ -10,7 +10,8 @@ from types import MappingProxyType
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.report.axis_units import Scale, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.service_operations import rates_panel
@@ -108,6 +109,6 @@ def _held(run: Tables, chosen: Mapping[str, str], state: str, shown_s: Floats) -
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Pages that users got, by name, and requests that ended with an error; percentiles of the time from a request to "
-        f"its page, in each window of {clock(window_s)}; instances of each version that routers find healthy, and "
-        "those of all versions that start, are unhealthy, or leave." + runs_words(evidence)
+        f"its page, in each window of {format_seconds(window_s)}; instances of each version that routers find healthy, "
+        "and those of all versions that start, are unhealthy, or leave." + runs_words(evidence)
     )

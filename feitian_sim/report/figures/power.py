@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from feitian_sim.report.axis_units import Scale, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.throughput import runs_words
 from feitian_sim.report.figures.traffic import growth, sampled_window_s
@@ -42,5 +43,5 @@ def _in_kw(watts: Series) -> Series:
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         f"Mean power of all machines without their disks, of all disks and of all switches, in windows of "
-        f"{clock(window_s)}; without client machines and cooling." + runs_words(evidence)
+        f"{format_seconds(window_s)}; without client machines and cooling." + runs_words(evidence)
     )

@@ -5,7 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables, rows
-from feitian_sim.report.axis_units import Scale, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.throughput import runs_words
@@ -78,6 +79,6 @@ def _summed(run: Tables, column: str, at_s: Floats) -> Floats:
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Percentiles of the time from sending a statement until its client had read the answer, for those answered in "
-        f"each window of {clock(window_s)}, and the slowest of them; below, the queries whose jobs run, and those that "
-        "wait for others of their project." + runs_words(evidence)
+        f"each window of {format_seconds(window_s)}, and the slowest of them; below, the queries whose jobs run, and "
+        "those that wait for others of their project." + runs_words(evidence)
     )

@@ -7,8 +7,9 @@ from collections.abc import Mapping
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column
-from feitian_sim.report.axis_units import Scale, clock, rate
+from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.figures.operations import step_series, window_edges
 from feitian_sim.report.figures.throughput import runs_words
@@ -66,8 +67,8 @@ def caption(evidence: Evidence) -> str:
     """Text below the figure."""
     window_s = float(window_edges(evidence)[1])
     return (
-        f"Bytes of finished clones per second in windows of {clock(window_s)}, each clone spread evenly from its "
-        "start to its end. Replicas to restore: the most in each window that the master had queued and that were not "
+        f"Bytes of finished clones per second in windows of {format_seconds(window_s)}, each clone spread evenly from "
+        "its start to its end. Replicas to restore: the most in each window that the master had queued and that were not "
         "yet restored; clones running: as sampled." + runs_words(evidence)
     )
 

@@ -11,8 +11,9 @@ from matplotlib.patches import Patch
 
 from feitian_sim.experiments.rollout_history import fact_rows
 from feitian_sim.kernel.metric import Column, Tables
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.versions import version_numbers
-from feitian_sim.report.axis_units import Scale, clock, round_window_s
+from feitian_sim.report.axis_units import Scale, round_window_s
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures import coordination
 from feitian_sim.report.figures.latency import latency_panel
@@ -169,6 +170,6 @@ def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "The processes of each module by the version that is installed, as shares of its row; above it the gates, by "
         "what was decided. Below, the largest latency of users' operations that ended in each window of "
-        f"{clock(window_s)}, all tries included; machines that did not answer, without which rollouts go on; operations "
-        "that failed for good." + runs_words(evidence)
+        f"{format_seconds(window_s)}, all tries included; machines that did not answer, without which rollouts go on; "
+        "operations that failed for good." + runs_words(evidence)
     )

@@ -5,7 +5,8 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.report.axis_units import Scale, clock
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.operations import step_series, window_edges
@@ -100,6 +101,6 @@ def _when(run: Tables, kind: str) -> Floats:
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Requests that were answered and that failed; percentiles of how long those took that were answered in each "
-        f"window of {clock(window_s)}, from the first try to the answer; partitions that a worker serves, and how often "
-        "one was split, or went from one worker to another." + runs_words(evidence)
+        f"window of {format_seconds(window_s)}, from the first try to the answer; partitions that a worker serves, and "
+        "how often one was split, or went from one worker to another." + runs_words(evidence)
     )

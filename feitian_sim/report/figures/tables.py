@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.report.axis_units import clock
+from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.latency import add_calm, percentile_curves, percentile_panel, percentile_windows
 from feitian_sim.report.figures.operations import longest_open_s
@@ -42,6 +42,6 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Operations on tables that succeeded, by kind, and those that failed; percentiles of how long those took that "
-        f"ended in each window of {clock(window_s)}, retries included; partitions that a worker serves, and how often "
-        "one was split, or went from one worker to another." + runs_words(evidence)
+        f"ended in each window of {format_seconds(window_s)}, retries included; partitions that a worker serves, and how "
+        "often one was split, or went from one worker to another." + runs_words(evidence)
     )

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from feitian_sim.report.axis_units import Scale, clock, rate
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import Scale, rate
 from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.figures.operations import failures, operation_names, throughput, window_edges
 from feitian_sim.report.run_data import Evidence
@@ -56,7 +57,7 @@ def caption(evidence: Evidence, with_twin: bool) -> str:
     """Text below the figure: what it shows, how it was averaged and over how many runs."""
     window_s = window_edges(evidence)[1]
     text = (
-        f"Bytes per second that clients moved successfully, by operation, in windows of {clock(float(window_s))}; "
+        f"Bytes per second that clients moved successfully, by operation, in windows of {format_seconds(float(window_s))}; "
         "each operation's bytes are spread evenly over its duration."
     )
     if with_twin and evidence.twin is not None:

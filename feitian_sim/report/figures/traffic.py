@@ -7,7 +7,8 @@ from collections.abc import Mapping
 import numpy as np
 
 from feitian_sim.kernel.metric import Column, rows
-from feitian_sim.report.axis_units import clock, rate, round_window_s
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.report.axis_units import rate, round_window_s
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.throughput import runs_words
 from feitian_sim.report.run_data import Evidence
@@ -72,7 +73,7 @@ def sampled_window_s(evidence: Evidence, kind: str) -> float:
 
 def _caption(evidence: Evidence, window_s: float) -> str:
     return (
-        f"Bytes per second summed over all links of each class, in windows of {clock(window_s)}: machines' network "
-        "interfaces, racks' links to the core, the core itself, disks read and written. One byte that crosses "
+        f"Bytes per second summed over all links of each class, in windows of {format_seconds(window_s)}: machines' "
+        "network interfaces, racks' links to the core, the core itself, disks read and written. One byte that crosses "
         "several links counts in each." + runs_words(evidence)
     )

@@ -1,0 +1,79 @@
+"""The number format of the terminal, the HTML reports and the text in figures.
+
+Values have three significant digits and a unit that suits their size. Bytes are decimal (1 MB = 10^6 B). This format is
+for people and rounds; :mod:`feitian_sim.kernel.units` writes exact values that a scenario file can read back.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Mapping
+
+from feitian_sim.kernel.metric import AtLeast
+
+_DIGITS = 3
+#: Numbers from this one up are written with a power of ten.
+_MAX_WRITTEN_OUT = 1e12
+_PREFIXES = ((1e15, "P"), (1e12, "T"), (1e9, "G"), (1e6, "M"), (1e3, "k"), (1.0, ""))
+#: The multiples of each unit, largest first.
+_SCALES: Mapping[str, tuple[tuple[float, str], ...]] = {
+    "s": ((86400 * 365.25, "years"), (86400, "d"), (3600, "h"), (60, "min"), (1, "s"), (1e-3, "ms"), (1e-6, "µs")),
+    **{unit: tuple((factor, prefix + unit) for factor, prefix in _PREFIXES) for unit in ("B", "B/s", "bit/s")},
+}
+_ALIASES: Mapping[str, str] = {"bytes": "B", "bytes_per_s": "B/s", "bps": "bit/s"}
+
+
+def format_number(value: float | None) -> str:
+    """``16.4``, ``1,213``, ``4.41e+12``: three significant digits, or all digits before the decimal point.
+
+    A lower bound is ``> 1,213``, a missing value ``-``, and an infinite one (the open end of an interval) ``?``.
+    """
+    return format_quantity(value, "")
+
+
+def format_quantity(value: float | None, unit: str) -> str:
+    """A value with its unit: ``23.2 min``, ``440 MB/s``, ``16.4/s``; ``40 %`` for the unit ``ratio``.
+
+    Lower bounds, missing and infinite values are written as by :func:`format_number`.
+    """
+    if value is None or math.isnan(value):
+        return "-"
+    if math.isinf(value):
+        return "?"
+    if isinstance(value, AtLeast):
+        return f"{'>' if value else '≥'} {format_quantity(float(value), unit)}"
+    if unit == "ratio":
+        return f"{_percentage(value)} %"
+    if unit.startswith("1/"):
+        return _digits(value) + unit[1:]
+    factor, name = _scale(value, _ALIASES.get(unit, unit))
+    text = _digits(value / factor)
+    return "1 year" if (text, name) == ("1", "years") else f"{text} {name}".rstrip()
+
+
+def format_seconds(seconds: float | None) -> str:
+    """A duration, or a time since the start of a run: ``250 ms``, ``32.1 s``, ``15.1 min``."""
+    return format_quantity(seconds, "s")
+
+
+def _scale(value: float, unit: str) -> tuple[float, str]:
+    scales = _SCALES.get(unit)
+    if scales is None or value == 0:
+        return 1.0, unit
+    # The margin turns 999.7 ms, which rounds to 1,000 ms, into 1 s.
+    return next((scale for scale in scales if abs(value) >= 0.9995 * scale[0]), scales[-1])
+
+
+def _digits(value: float) -> str:
+    if 10 ** (_DIGITS - 1) <= abs(value) < _MAX_WRITTEN_OUT:
+        return f"{value:,.0f}"
+    return f"{value:.{_DIGITS}g}" if value else "0"
+
+
+def _percentage(share: float) -> str:
+    """Close to 100 % the remainder keeps two digits, so that an availability of 99.995 % is not shown as 100 %."""
+    remainder = 1 - share
+    if not 1e-12 < remainder < 0.01:
+        return _digits(100 * share)
+    decimals = 1 - math.floor(math.log10(100 * remainder))
+    return f"{100 * share:.{decimals}f}".rstrip("0").rstrip(".")
