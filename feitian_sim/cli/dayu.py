@@ -275,9 +275,10 @@ def _answered(found: Steered, source: Source, as_json: bool) -> ExitCode:
     else:
         lines = _print_rollout(found, source)
         if done is not None:
-            from feitian_sim.cli.summary import print_summary
+            from feitian_sim.cli.summary import MAX_LINES, print_footer, print_summary
 
-            print_summary(done, LINES_MOST - lines)
+            print_summary(done, MAX_LINES - lines)
+            print_footer(done)
     return ExitCode.DONE if done is None or done.summary.held else ExitCode.FAILED
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -10,6 +11,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.summary import print_footer, print_summary
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.run import Experiment
@@ -22,6 +24,7 @@ if TYPE_CHECKING:
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key: pangu.replicas=2. Repeatable.")
 @click.option("-o", "--output", type=click.Path(path_type=Path), default=Path("results"), show_default=True,
               metavar="DIR", help="Folder for the results folder.")  # fmt: skip
+@click.option("--all", "everything", is_flag=True, help="Print every metric, and shorten nothing.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
@@ -33,7 +36,7 @@ if TYPE_CHECKING:
 def run_command(
     file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], output: Path, as_json: bool,
     quiet: bool, data: Path | None, no_figures: bool, events: bool, event_lines: bool,
-    keep_going: bool, twin: bool,
+    keep_going: bool, twin: bool, everything: bool,
 ) -> ExitCode:  # fmt: skip
     """Run the scenario FILE and write results/<name>-<hash>: tables, summary, figures, report.html.
 
@@ -44,6 +47,18 @@ def run_command(
     from feitian_sim.experiments.run import Options, run
     from feitian_sim.experiments.signals import interruptible
 
+    progress = ExitStack()
+
+    def show(done: Experiment) -> None:
+        progress.close()
+        for warning in done.warnings:
+            click.echo(f"warning: {warning}", err=True)
+        if done.ignored_axes:
+            axes = ", ".join(done.ignored_axes)
+            click.echo(f"warning: sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}", err=True)
+        if not as_json:
+            print_summary(done, everything=everything)
+
     options = Options(
         overrides=(*overrides, *(_dropping(file, overrides, data) if keep_going else ())),
         seed=seed,
@@ -53,20 +68,14 @@ def run_command(
         twin=twin or None,
         events="lines" if event_lines else "checkpoints" if events else "",
         render=None if no_figures else draw,
+        on_results=show,
     )
-    with interruptible(), shown_progress(quiet) as listener:
-        done = run(file, options, listener)
-    for warning in done.warnings:
-        click.echo(f"warning: {warning}", err=True)
-    if done.ignored_axes:
-        axes = ", ".join(done.ignored_axes)
-        click.echo(f"warning: sweep has no effect in `feitian run`: use `feitian sweep` to vary {axes}", err=True)
+    with interruptible(), progress:
+        done = run(file, options, progress.enter_context(shown_progress(quiet)))
     if as_json:
         print_json(run_document(done))
     else:
-        from feitian_sim.cli.summary import print_summary
-
-        print_summary(done)
+        print_footer(done)
     return ExitCode.DONE if done.summary.held else ExitCode.FAILED
 
 
@@ -102,6 +111,7 @@ def run_document(done: Experiment) -> dict[str, Any]:
         "digests": [record.digest for record in done.records],
         "metrics": [metric_row(estimate) for estimate in done.summary.metrics],
         "expectations": [expectation_row(verdict) for verdict in done.summary.verdicts],
+        "answer": done.answer.document(),
         "warnings": list(done.warnings),
         "directory": str(done.directory),
         "figures": [str(path) for path in done.figures],

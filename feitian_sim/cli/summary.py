@@ -1,162 +1,81 @@
-"""Summary that ``feitian run`` prints: metrics, verdicts, the results folder, and the next command."""
+"""The summary that ``feitian run`` prints: question, verdict, incident, loads, bottlenecks and headline metrics.
+
+Each section has several forms, from the most detailed to the shortest. Sections are shortened, least important first,
+until the summary fits on a screen.
+"""
 
 from __future__ import annotations
 
-import math
 import os
+import textwrap
+from collections.abc import Iterable, Sequence
+from itertools import groupby
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import click
 
-from feitian_sim.cli.output import LINES_MOST, number, print_table, quantity
+from feitian_sim.cli.output import number, quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.run import Experiment
     from feitian_sim.experiments.statistics import Estimate
-    from feitian_sim.experiments.summary import Summary, Verdict
 
-#: Lines that are no rows of the table: title, heading with its line, and the last lines.
-_FRAME = 8
-#: Most lines with answers of queries.
-_ANSWERS_MOST = 12
-#: With this begins the answer of a query that has failed: the code of its error.
+MAX_LINES, _WIDTH = 30, 100
+#: Lines that :func:`print_footer` prints at most.
+_FOOTER_LINES = 4
+_MAX_ANSWER_LINES = 12
+#: The width of the first column, which names a section.
+_MARGIN = 9
+#: The answer of a failed query starts with its error code.
 _FAILED = "ODPS-"
-_SPREAD = ("p50", "p95", "max", "open")
-#: Subsystems in order: what users notice first, what happened to the cluster last.
-_PARTS = (
-    "dayu",
-    "ace",
-    "rds",
-    "ecs",
-    "odps",
-    "oss",
-    "ots",
-    "fuxi",
-    "pangu",
-    "shennong",
-    "workloads",
-    "nuwa",
-    "zhongkui",
-    "kuafu",
-    "hardware",
-    "faults",
-)
-Row = tuple[str, str, str, str, str]
+
+Lines = list[str]
 
 
-def print_summary(done: Experiment, lines_most: int = LINES_MOST) -> None:
-    """Print the summary, with at most so many lines."""
-    click.echo(_title(done))
-    answers = _answers(done)
-    for line in answers:
-        click.echo(line)
-    rows = _rows(done.summary)
-    room = max(1, lines_most - _FRAME - len(answers))
-    # A single run has no interval, and not every scenario has expectations.
-    columns = ["metric", "value", "95 % interval", "spread", "expected"]
-    kept = [at for at in range(5) if (at != 2 or done.summary.runs > 1) and (at != 4 or done.summary.verdicts)]
-    print_table([columns[at] for at in kept], [[row[at] for at in kept] for row in rows[:room]], right=(1,), fold=False)
-    for line in _last_lines(done, max(0, len(rows) - room)):
-        click.echo(line)
+def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: bool = False) -> None:
+    """Print the answer; with the footer it takes at most ``max_lines`` lines unless ``everything`` is asked for."""
+    sections = {
+        "question": [textwrap.wrap(done.answer.question, _WIDTH)],
+        "verdict": _verdict(done),
+        "incident": _incident(done),
+        "loads": _loads(done),
+        "bottlenecks": [_labelled("Limit", (f"{what}: {text}" for what, text in done.answer.bottlenecks))],
+        "headlines": _headlines(done),
+        "queries": _query_answers(done),
+    }
+    if everything:
+        sections["headlines"] = [_all_metrics(done)]
+    else:
+        # The answers of queries are what a scenario without an incident asks about.
+        first = ["queries"] if done.answer.timeline else []
+        order = [*first, "verdict", "headlines", "incident", "queries", "verdict"]
+        order += [*["headlines"] * len(sections["headlines"]), "loads", "incident"]
+        for name in order:
+            if sum(len(forms[0]) for forms in sections.values()) > max_lines - _FOOTER_LINES:
+                sections[name] = sections[name][1:] or sections[name]
+    for forms in sections.values():
+        for line in forms[0]:
+            click.echo(line.rstrip())
 
 
-def _answers(done: Experiment) -> list[str]:
-    """The answers of queries in the first run, below the names of their files; those that failed come first."""
-    from feitian_sim.experiments.run_folder import finished_runs
-
-    first = next(iter(finished_runs(done.directory)), None)
-    files = sorted((first / "answers").glob("*.csv")) if first is not None else []
-    found = [(path, path.read_text(encoding="utf-8").splitlines()) for path in files]
-    found.sort(key=lambda one: not one[1][:1][0].startswith(_FAILED) if one[1] else True)
-    lines: list[str] = []
-    for place, (path, rows) in enumerate(found):
-        room = _ANSWERS_MOST - len(lines) - 1
-        if room < min(2, len(rows)):
-            lines.append(f"... {len(found) - place} more answers in {shown_path(path.parent)}")
-            break
-        lines += [f"Answer   {shown_path(path)}", *(f"  {row}" for row in rows[:room])]
-        if len(rows) > room:
-            lines.append(f"  ... {len(rows) - room} more lines")
-    return lines
-
-
-def _title(done: Experiment) -> str:
+def print_footer(done: Experiment) -> None:
+    """Print what was run, where the results are, and the command that fits them."""
+    directory = shown_path(done.directory)
     runs = "1 run" if done.summary.runs == 1 else f"{done.summary.runs} runs"
-    warmups = [record.warmup_s for record in done.records]
-    warmup = f" (warm-up {quantity(max(warmups), 's')})" if max(warmups, default=0.0) > 0 else ""
-    return (
-        f"{done.summary.name}: seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup} simulated, "
+    warmup_s = max((record.warmup_s for record in done.records), default=0.0)
+    warmup = f" (warm-up {quantity(warmup_s, 's')})" if warmup_s else ""
+    click.echo(
+        f"Run      seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup}, "
         f"{number(done.events)} events in {done.wall_seconds:.1f} s, digest {done.summary.digest[:12]}"
     )
-
-
-def _rows(summary: Summary) -> list[Row]:
-    """One row per metric: first those with expectations, last those that are zero."""
-    by_metric: dict[str, dict[str, Estimate]] = {}
-    for estimate in summary.metrics:
-        name, statistic = _split(estimate.name)
-        by_metric.setdefault(name, {})[statistic] = estimate
-    expected: dict[str, list[Verdict]] = {}
-    for verdict in summary.verdicts:
-        expected.setdefault(_split(verdict.metric)[0], []).append(verdict)
-    shown = [name for name, parts in by_metric.items() if "" in parts or "mean" in parts]
-    names = dict.fromkeys([*expected, *shown])
-    order = sorted(names, key=lambda name: _rank(name, by_metric.get(name, {}), expected.get(name, [])))
-    return [_row(name, by_metric.get(name, {}), expected.get(name, [])) for name in order]
-
-
-def _split(name: str) -> tuple[str, str]:
-    """``pangu.recovery_s.p95`` as metric and statistic: ``pangu.recovery_s``, ``p95``."""
-    head, _, tail = name.rpartition(".")
-    return (head, tail) if "." in head else (name, "")
-
-
-def _rank(name: str, parts: dict[str, Estimate], verdicts: list[Verdict]) -> tuple[int, bool, int]:
-    missed = any(not verdict.held for verdict in verdicts)
-    zero = not any(estimate.value for key, estimate in parts.items() if key != "count")
-    part = name.partition(".")[0]
-    # Expectations that do not hold come first.
-    return 0 if missed else 1 if verdicts else 2, zero, _PARTS.index(part) if part in _PARTS else len(_PARTS)
-
-
-def _row(name: str, parts: dict[str, Estimate], verdicts: list[Verdict]) -> Row:
-    from feitian_sim.kernel.metric import most
-
-    words = "  ".join(map(_words, verdicts))
-    main = parts.get("") or parts.get("mean")
-    if main is None:
-        return (name, "-", "", "nothing to measure", words)
-    shown = "" if main.interval is None else " .. ".join(quantity(bound, main.unit) for bound in main.interval)
-    told = [key for key in _SPREAD if key in parts and (key != "open" or parts[key].value)]
-    spread = "  ".join(f"{key} {quantity(parts[key].value, parts[key].unit)}" for key in told)
-    value = quantity(main.value, main.unit)
-    return (name, f"{value}, not ended" if most(main.value) == math.inf else value, shown, spread, words)
-
-
-def _words(verdict: Verdict) -> str:
-    """``held p95 < 30m``; for several runs, also the number of runs in which it failed or is not known."""
-    statistic = _split(verdict.metric)[1]
-    condition = verdict.text.strip().removeprefix(verdict.metric).strip()
-    text = f"{statistic} {condition}" if statistic else condition
-    if verdict.held:
-        return f"held {text}"
-    missed = verdict.runs_failed or verdict.runs - verdict.runs_held
-    text += f" in {missed} of {verdict.runs} runs" if verdict.runs > 1 else ""
-    return f"FAILED {text}" if verdict.runs_failed else f"not known: {text}"
-
-
-def _last_lines(done: Experiment, left_out: int) -> list[str]:
-    directory = shown_path(done.directory)
-    lines = [f"... {left_out} more metrics in {directory}/summary.csv"] if left_out else []
-    lines.append(f"Results  {directory}")
-    figures = sorted({path.stem for path in done.figures if path.parent.name == "figures"})
-    if figures:
-        lines.append(f"Figures  {directory}/figures/{{{','.join(figures)}}}.{{svg,png}}")
+    click.echo(f"Results  {directory}")
     if any(path.name == "report.html" for path in done.figures):
-        lines.append(f"Report   {directory}/report.html")
-    lines.append(f"Next     feitian verify {directory}")
-    return lines
+        click.echo(f"Report   {directory}/report.html")
+    has_failed = any(verdict.runs_failed for verdict in done.summary.verdicts)
+    has_errors = any(load.during and load.during.errors for load in done.answer.loads)
+    command = "why" if has_failed else "explore" if done.answer.timeline else "why" if has_errors else "verify"
+    click.echo(f"Next     feitian {command} {directory}")
 
 
 def shown_path(path: Path) -> str:
@@ -165,3 +84,119 @@ def shown_path(path: Path) -> str:
         return str(path.resolve().relative_to(Path.cwd().resolve()))
     except ValueError:
         return os.fspath(path)
+
+
+# Layout
+
+
+def _labelled(label: str, lines: Iterable[str]) -> Lines:
+    """Lines with a label in the margin of the first."""
+    return [f"{'' if place else label:<{_MARGIN}}{line}" for place, line in enumerate(lines)]
+
+
+def _aligned(rows: Sequence[Sequence[str]], width: int | None = _WIDTH - 2) -> Lines:
+    """Rows as indented columns, cut at ``width``. The last cell of a short row does not widen its column."""
+    columns = max(map(len, rows), default=0)
+    widths = [max((len(row[at]) for row in rows if at < len(row) - 1), default=0) for at in range(columns)]
+    lines = ["  ".join(cell.ljust(size) for cell, size in zip(row, widths, strict=False)).rstrip() for row in rows]
+    return [f"  {line if width is None or len(line) <= width else line[: width - 1] + '…'}" for line in lines]
+
+
+def _packed(label: str, items: Iterable[str]) -> Lines:
+    """Items separated by semicolons, on as few lines as hold them."""
+    lines: Lines = []
+    for item in items:
+        if lines and len(lines[-1]) + len(item) + 2 <= _WIDTH - _MARGIN:
+            lines[-1] += f"; {item}"
+        else:
+            lines += textwrap.wrap(item, _WIDTH - _MARGIN)
+    return _labelled(label, lines)
+
+
+def _cut(lines: Lines, keep: int) -> Lines:
+    return lines if len(lines) <= keep else [*lines[: keep - 1], f"  ... {len(lines) - keep + 1} more lines with --all"]
+
+
+# Sections
+
+
+def _verdict(done: Experiment) -> list[Lines]:
+    from feitian_sim.experiments.answer.text import found_text, verdict_sentence, verdict_word
+
+    verdicts = done.summary.verdicts
+    word, sentence = verdict_sentence(verdicts)
+    missed = [(verdict_word(item), item.text, found_text(item)) for item in verdicts if not item.held]
+    passed = [(verdict_word(item), item.text, found_text(item)) for item in verdicts if item.held]
+    values = [f"{item.metric} {found_text(item)}" for item in verdicts if item.held]
+    head = _labelled(word, [sentence])
+    packed = [*head, *_aligned(missed), *_packed("  PASS", values)] if missed else _packed(word, [sentence, *values])
+    return [[*head, *_aligned([*missed, *passed])], packed, _cut([*head, *_aligned(missed)], 6)]
+
+
+def _incident(done: Experiment) -> list[Lines]:
+    from feitian_sim.experiments.answer.text import TIMELINE_COLUMNS, incident_sentence, layer_rows, timeline_rows
+
+    links = done.answer.timeline
+    if not links:
+        return [[]]
+    head = _packed("Incident", [incident_sentence(links[0]) + (" (run 0)" if done.summary.runs > 1 else "")])
+    if len(links) == 1:
+        return [head]
+    short = [*head, *_aligned(layer_rows(links))]
+    return [[*head, *_aligned([TIMELINE_COLUMNS, *timeline_rows(links)])], short, _cut(short, 8)]
+
+
+def _loads(done: Experiment) -> list[Lines]:
+    from feitian_sim.experiments.answer.text import LOAD_COLUMNS, load_rows, load_window_sentence
+
+    if not any(load.has_requests for load in done.answer.loads):
+        return [[]]
+    head = _labelled("Loads", [load_window_sentence(done.answer) + (", run 0" if done.summary.runs > 1 else "")])
+    lines = [*head, *_aligned([("", *LOAD_COLUMNS[1:]), *load_rows(done.answer)])]
+    return [lines, _cut(lines, 8)]
+
+
+def _headlines(done: Experiment) -> list[Lines]:
+    """A row for each value; then a line for each subsystem; then fewer and fewer of these lines."""
+    estimates = {estimate.name: estimate for estimate in done.summary.metrics}
+    shown = [(headline, estimates.get(headline.name)) for headline in done.answer.headlines]
+    if not shown:
+        return [[]]
+    rows = [(headline.label, _value(estimate), headline.name) for headline, estimate in shown]
+    head = _labelled("Metrics", [f"{'mean (95 % interval); ' if done.summary.runs > 1 else ''}--all prints the others"])
+    lines: Lines = []
+    for subsystem, group in groupby(shown, lambda pair: pair[0].name.partition(".")[0]):
+        items = [f"{headline.label} {_value(estimate, interval=False)}" for headline, estimate in group]
+        lines += _packed(subsystem[: _MARGIN - 1], items)[: None if done.answer.has_show else 1]
+    fewer = [] if done.answer.has_show else [lines[:keep] for keep in range(len(lines) - 1, 1, -1)]
+    return [[*head, *_aligned(rows)], lines, *fewer]
+
+
+def _value(estimate: Estimate | None, *, interval: bool = True) -> str:
+    if estimate is None:
+        return "nothing to measure"
+    text = quantity(estimate.value, estimate.unit)
+    if not interval or estimate.interval is None:
+        return text
+    return f"{text} ({' to '.join(quantity(bound, estimate.unit) for bound in estimate.interval)})"
+
+
+def _all_metrics(done: Experiment) -> Lines:
+    rows = [(estimate.name, _value(estimate)) for estimate in done.summary.metrics]
+    return ["Metrics", *_aligned(rows, width=None)]
+
+
+def _query_answers(done: Experiment) -> list[Lines]:
+    """The answers of queries in the first run, below the names of their files; those that failed come first."""
+    answers = {path: text.splitlines() for path, text in done.query_answers.items()}
+    failed = [path for path, rows in answers.items() if rows and rows[0].startswith(_FAILED)]
+    lines: Lines = []
+    for place, path in enumerate(dict.fromkeys([*failed, *answers])):
+        rows, room = answers[path], _MAX_ANSWER_LINES - len(lines) - 1
+        if room < min(2, len(rows)):
+            lines.append(f"  ... {len(answers) - place} more answers in {shown_path(path.parent)}")
+            break
+        lines += [f"Answer   {shown_path(path)}", *(f"  {row}" for row in rows[:room])]
+        if len(rows) > room:
+            lines.append(f"  ... {len(rows) - room} more lines")
+    return [lines, [f"Query    {path.stem} failed: {answers[path][0]}"[:_WIDTH] for path in failed[:3]]]

@@ -8,19 +8,21 @@ folder, marked as interrupted.
 from __future__ import annotations
 
 import shutil
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
 
 from feitian_sim.experiments import summary as summaries
+from feitian_sim.experiments.answer.answer import Answer, answer_of
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.estimate_pieces import pieces_of
 from feitian_sim.experiments.event_files import recorder_for
 from feitian_sim.experiments.manifest import Began, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.progress import Listener, ProgressReporter
 from feitian_sim.experiments.results import BASE
-from feitian_sim.experiments.run_folder import write_run
+from feitian_sim.experiments.run_folder import run_folder, stored_tables, write_run
 from feitian_sim.experiments.single_run import run_once
 from feitian_sim.experiments.store import Building, building, refusing
 from feitian_sim.experiments.summary import Summary, write_json
@@ -47,6 +49,8 @@ class Options:
     data: Path | None = None
     twin: bool | None = None
     render: Render | None = None
+    #: Called with the results before the figures are drawn.
+    on_results: Callable[[Experiment], None] | None = None
     #: What is stored of the events of each run: nothing, ``checkpoints``, or ``lines``, too.
     events: str = ""
     #: The table by which the scenario is read and its platform is built.
@@ -64,6 +68,9 @@ class Experiment:
     warnings: tuple[str, ...]
     duration_s: float
     wall_seconds: float
+    answer: Answer = field(default_factory=Answer)
+    #: The answers of the first run's queries as CSV text, by the file that holds each.
+    query_answers: Mapping[Path, str] = field(default_factory=dict)
     #: The axes under ``sweep``, which a single experiment does not vary.
     ignored_axes: tuple[str, ...] = ()
 
@@ -95,21 +102,30 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
         records: list[RunRecord] = []
         try:
             _simulate(loaded, options, folder, records, listener)
-            figures = _complete(loaded, options, folder, records, began)
+            done = _experiment(loaded, folder, records, monotonic() - wall_s)
+            return _complete(loaded, options, folder, done, began)
         except KeyboardInterrupt as error:
             _keep(loaded, folder, records, began, error)
             raise
-    moved = tuple(folder.final / path.relative_to(folder.path) for path in figures)
+
+
+def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall_seconds: float) -> Experiment:
+    answers = sorted(run_folder(folder.path / "runs" / BASE, 0).glob("answers/*.csv"))
     return Experiment(
-        _summary(loaded, records),
-        tuple(records),
-        folder.final,
-        moved,
-        _warnings(loaded, records),
-        loaded.scenario.duration / SECOND,
-        monotonic() - wall_s,
-        tuple(loaded.scenario.sweep),
+        summary=_summary(loaded, records),
+        records=tuple(records),
+        directory=folder.final,
+        figures=(),
+        warnings=_warnings(loaded, records),
+        duration_s=loaded.scenario.duration / SECOND,
+        wall_seconds=wall_seconds,
+        query_answers={_final(folder, path): path.read_text(encoding="utf-8") for path in answers},
+        ignored_axes=tuple(loaded.scenario.sweep),
     )
+
+
+def _final(folder: Building, path: Path) -> Path:
+    return folder.final / path.relative_to(folder.path)
 
 
 def _simulate(
@@ -144,35 +160,47 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
                 shutil.copyfile(file, target)
 
 
-def _complete(loaded: Loaded, options: Options, folder: Building, records: list[RunRecord], began: Began) -> list[Path]:
+def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, began: Began) -> Experiment:
     """Write the results over all runs; then the folder moves into place."""
-    metrics = tuple(loaded.metrics)
+    metrics, records = tuple(loaded.metrics), list(done.records)
+    errors: list[Exception] = []
     with refusing(folder.final):
+        with _deferred(errors):
+            first = run_folder(folder.path / "runs" / BASE, 0)
+            tables = stored_tables(first, done.duration_s, records[0].warmup_s)
+            values = {estimate.name: estimate.value for estimate in done.summary.metrics}
+            done = replace(done, answer=answer_of(loaded, first, tables, values))
         summaries.write_csv(folder.path / "summary.csv", records, summaries.units_of(metrics))
-        definitions = summaries.definitions_of(metrics)
-        summary = _summary(loaded, records).document(definitions, _warnings(loaded, records))
+        summary = done.summary.document(summaries.definitions_of(metrics), done.warnings)
+        summary["answer"] = done.answer.document()
         if options.render is None:
             keep_drawings(folder, summary)
         write_json(folder.path / "summary.json", summary)
         # Written twice: the figures are drawn from a complete folder, and the second manifest lists them, too.
         _write_manifest(loaded, folder, records, began, "finished")
-        figures, mistake = _drawn(options.render, folder)
+        with _deferred(errors):
+            if options.on_results is not None:
+                options.on_results(done)
+        with _deferred(errors):
+            if options.render is not None:
+                done = replace(done, figures=tuple(_final(folder, path) for path in options.render(folder.path)))
         _write_manifest(loaded, folder, records, began, "finished")
     folder.commit()
-    if mistake is not None:
-        mistake.add_note(f"the results in {folder.final} are complete; only the figures are missing")
-        raise mistake
-    return figures
+    if errors:
+        errors[0].add_note(f"the results in {folder.final} are complete; only the figures or the summary are missing")
+        raise errors[0]
+    return done
 
 
-def _drawn(render: Render | None, folder: Building) -> tuple[list[Path], Exception | None]:
-    """The figures; an error while drawing must not cost the results."""
+@contextmanager
+def _deferred(errors: list[Exception]) -> Iterator[None]:
+    """Collect an error in presenting the results, such as a closed pipe, so that it does not cost the results."""
     try:
-        return (render(folder.path) if render else []), None
-    except OSError:
-        raise
-    except Exception as mistake:
-        return [], mistake
+        yield
+    except Exception as error:
+        if isinstance(error, OSError) and not isinstance(error, BrokenPipeError):
+            raise
+        errors.append(error)
 
 
 def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Began, error: KeyboardInterrupt) -> None:

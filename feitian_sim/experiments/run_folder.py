@@ -17,7 +17,8 @@ from feitian_sim.experiments.event_files import write_events
 from feitian_sim.experiments.manifest import RunRecord
 from feitian_sim.experiments.single_run import Done
 from feitian_sim.experiments.summary import plain, write_json
-from feitian_sim.kernel.metric import AtLeast, Tables
+from feitian_sim.kernel.metric import AtLeast, Column, Tables
+from feitian_sim.kernel.tables import read_columns
 
 _UNFINISHED = ".run="
 #: The kind of fact with the answer of a query, in the form of a file.
@@ -82,6 +83,16 @@ def finished_runs(folder: Path) -> list[Path]:
     # os.walk skips a folder that has disappeared meanwhile; Path.rglob raises.
     found = (Path(where) for where, _, files in os.walk(folder) if "DONE" in files)
     return sorted(path for path in found if not path.name.startswith(_UNFINISHED))
+
+
+def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
+    """The facts in the folder of a run; each table is read when it is first needed."""
+
+    def read(kind: str) -> dict[str, Column]:
+        path = folder / "facts" / f"{kind}.parquet"
+        return read_columns(path) if path.is_file() else {}
+
+    return Tables(read, duration_s=duration_s, warmup_s=warmup_s)
 
 
 def read_record(path: Path) -> RunRecord | None:

@@ -12,14 +12,15 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Any
 
+from feitian_sim.experiments.answer import text as answer_text
+from feitian_sim.experiments.answer.phases import phases
 from feitian_sim.experiments.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
-from feitian_sim.kernel.number_format import format_number, format_seconds
+from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.gallery import Gallery
-from feitian_sim.report.incident_chain import chain, spans_layers
-from feitian_sim.report.incident_phases import phases
-from feitian_sim.report.number_format import found_text, interval_text, verdict_text
+from feitian_sim.report.number_format import interval_text
 from feitian_sim.report.run_data import Evidence, Quantity
+from feitian_sim.scenario.metrics import library
 
 #: Manifest entries that describe the environment in which the results were made.
 _MADE_ON = (
@@ -43,10 +44,8 @@ def page(evidence: Evidence, shown: Gallery) -> str:
         "report.html.j2",
         evidence=evidence,
         quantities=_quantity_rows(evidence.quantities),
-        expectations=[(row.held, verdict_text(row), row.text, found_text(row)) for row in evidence.expectations],
-        held=sum(expectation.held for expectation in evidence.expectations),
+        opening=_opening(evidence),
         phases=_phase_rows(evidence),
-        chain=_chain_rows(evidence),
         rollouts=_rollout_rows(evidence),
         figures=[shown_figure(drawing) for drawing in shown.drawings],
         omitted=shown.omitted,
@@ -125,22 +124,34 @@ def _phase_rows(evidence: Evidence) -> list[dict[str, str]]:
     return rows
 
 
-def _chain_rows(evidence: Evidence) -> list[dict[str, str]]:
-    """The links of the first fault's chain, if the figure of it is there."""
-    links = chain(evidence.runs[0], evidence.duration_s) if evidence.runs else ()
-    if not spans_layers(links):
-        return []
-    start_s = links[0].start_s
-    return [
-        {
-            "layer": link.layer,
-            "what": link.what,
-            "after": format_seconds(link.start_s - start_s),
-            "took": format_seconds(link.end_s - link.start_s) if link.end_s is not None else "not ended",
-            "cause": link.cause,
-        }
-        for link in links
+def _opening(evidence: Evidence) -> dict[str, Any]:
+    """The top of the page: verdict, sentences, the table of expectations and headlines, loads and timeline."""
+    answer, verdicts = evidence.answer, evidence.expectations
+    quantities = {quantity.metric: quantity for quantity in evidence.quantities}
+    results = [
+        (
+            library().label(verdict.metric),
+            answer_text.found_text(verdict),
+            answer_text.verdict_word(verdict),
+            verdict.text,
+        )
+        for verdict in sorted(verdicts, key=attrgetter("held"))
     ]
+    expected = [verdict.metric for verdict in verdicts]
+    for headline in answer.headlines:
+        if headline.name not in expected:
+            found = quantities.get(headline.name)
+            value = format_quantity(found.value, found.unit) if found else "nothing to measure"
+            results.append((headline.label, value, "", headline.name))
+    return {
+        "verdict": answer_text.verdict_sentence(verdicts) if verdicts else None,
+        "sentences": answer_text.opening_sentences(answer, verdicts),
+        "results": results,
+        "load_window": answer_text.load_window_sentence(answer),
+        "loads": [answer_text.LOAD_COLUMNS, *answer_text.load_rows(answer)],
+        "incident": answer_text.incident_sentence(answer.timeline[0]) if answer.timeline else "",
+        "timeline": [answer_text.TIMELINE_COLUMNS, *answer_text.timeline_rows(answer.timeline)],
+    }
 
 
 def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:

@@ -14,8 +14,8 @@ from typing import NamedTuple
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.tables import Column
-from feitian_sim.report.incident_phases import fault_windows
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, natural_order
 

@@ -20,10 +20,10 @@ from typing import Any, BinaryIO, NamedTuple
 
 import numpy as np
 
+from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.experiments.call_recording import CallRecording, Stay
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, Unfinished
 from feitian_sim.report.curves import curves_of
-from feitian_sim.report.incident_phases import fault_windows
 from feitian_sim.report.stored_run import StoredRun, is_routine, output_file
 
 #: The groups that are no machines, in their order.

@@ -13,10 +13,11 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.summary import measured
+from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.run_folder import stored_tables
+from feitian_sim.experiments.summary import Verdict, measured
 from feitian_sim.kernel import EnvironmentRefusal
-from feitian_sim.kernel.metric import Column, Tables
-from feitian_sim.kernel.tables import read_columns
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.units import SECOND, parse_duration
 
 
@@ -30,19 +31,6 @@ class Quantity:
     definition: str
     #: The upper limit is None where an operation had not ended.
     interval: tuple[float, float | None] | None
-    runs: int
-
-
-@dataclass(frozen=True, slots=True)
-class Expectation:
-    """One line of ``expect:``, whether it held, failed or neither (not known), and the value found."""
-
-    text: str
-    held: bool
-    failed: bool
-    found: float | None
-    unit: str
-    runs_held: int
     runs: int
 
 
@@ -61,9 +49,17 @@ class Evidence:
         return tuple(_quantity(row) for row in self._summary.get("metrics", ()))
 
     @cached_property
-    def expectations(self) -> tuple[Expectation, ...]:
+    def expectations(self) -> tuple[Verdict, ...]:
         """The scenario's expectations, with their verdicts."""
         return tuple(_expectation(row) for row in self._summary.get("expectations", ()))
+
+    @cached_property
+    def answer(self) -> Answer:
+        """The timeline, loads, bottlenecks and headlines that the run stored."""
+        try:
+            return Answer.from_document(self._summary.get("answer", {}))
+        except ValueError:
+            raise EnvironmentRefusal(f"{self.folder}/summary.json is damaged: run the scenario again") from None
 
     @cached_property
     def scenario_text(self) -> str:
@@ -140,14 +136,7 @@ class Evidence:
     def finished(self, axes: str) -> tuple[Tables, ...]:
         """The finished runs in a folder under ``runs/``: ``base``, ``twin``, or a point of a study."""
         done = sorted(self.folder.glob(f"runs/{axes}/run=*/DONE"))
-        return tuple(self._tables(path.parent) for path in done)
-
-    def _tables(self, folder: Path) -> Tables:
-        def read(kind: str) -> dict[str, Column]:
-            path = folder / "facts" / f"{kind}.parquet"
-            return read_columns(path) if path.is_file() else {}
-
-        return Tables(read, duration_s=self.duration_s, warmup_s=self.warmup_s)
+        return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)
 
 
 def _document(path: Path) -> Mapping[str, Any]:
@@ -172,11 +161,9 @@ def _quantity(row: Mapping[str, Any]) -> Quantity:
     )
 
 
-def _expectation(row: Mapping[str, Any]) -> Expectation:
-    names = ("text", "unit", "runs_held", "runs")
-    # Older results do not tell the two apart.
-    failed = bool(row.get("runs_failed", not row["ok"]))
-    return Expectation(held=row["ok"], failed=failed, found=measured(row), **{name: row[name] for name in names})
+def _expectation(row: Mapping[str, Any]) -> Verdict:
+    names = ("text", "metric", "unit", "runs_held", "runs_failed", "runs")
+    return Verdict(held=row["ok"], found=measured(row), **{name: row[name] for name in names})
 
 
 def _seconds(text: str) -> float:

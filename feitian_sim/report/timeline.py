@@ -16,10 +16,10 @@ from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 from matplotlib.transforms import ScaledTranslation
 
+from feitian_sim.experiments.answer.phases import Phase, Window, fault_windows, phases
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import MARK_ROW_POINTS, Sheet
-from feitian_sim.report.incident_phases import Phase, Window, fault_windows, phases
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.style import (
     BLUE,

@@ -308,22 +308,41 @@ def drains_can_end(draft: Draft) -> Iterator[Problem]:
 
 def expectations_parse(draft: Draft) -> Iterator[Problem]:
     """Every expectation names a metric of the scenario's parts, and a value in its unit."""
-    scenario = draft.scenario
     for path, text in draft.items("expect"):
         try:
-            metric = parse_expectation(text, library(scenario.subsystems)).metric
+            metric = parse_expectation(text, library(draft.scenario.subsystems)).metric
+        except ValueError as error:
+            yield draft.problem(path, str(error))
+        else:
+            yield from (draft.problem(path, message) for message in _unmeasurable(draft, metric))
+
+
+def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
+    """Every entry of ``show`` names a metric of the scenario's parts."""
+    for path, name in draft.items("show"):
+        try:
+            metric, statistic = library(draft.scenario.subsystems).split(name)
         except ValueError as error:
             yield draft.problem(path, str(error))
             continue
-        for absent in (one for one in scenario.subsystems if one not in scenario.measured):
-            if any(metric in measure.names() for measure in absent.metrics):
-                message = f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
-                yield draft.problem(path, message)
-        if lacking := _lacking(draft, library(scenario.subsystems).split(metric)[0]):
-            message = f"nothing can be measured: the scenario has no {' and no '.join(lacking)}"
-            yield draft.problem(path, f"{message}; `feitian explain {lacking[0]}` says what to write")
-        if problem := _kind_problem(draft, metric):
-            yield draft.problem(path, problem)
+        if statistic is not None and not metric.statistics:
+            yield draft.problem(path, f"{metric.id} is a single value; leave .{statistic} out")
+        else:
+            yield from (draft.problem(path, message) for message in _unmeasurable(draft, name))
+
+
+def _unmeasurable(draft: Draft, name: str) -> Iterator[str]:
+    """The reasons why no run of the scenario can have a value of this name."""
+    scenario = draft.scenario
+    metric = library(scenario.subsystems).split(name)[0]
+    for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
+        if any(metric.id == declared.id for declared in absent.metrics):
+            yield f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
+    if missing := _lacking(draft, metric):
+        message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
+        yield f"{message}; `feitian explain {missing[0]}` says what to write"
+    if problem := _kind_problem(draft, name):
+        yield problem
 
 
 def _kind_problem(draft: Draft, metric: str) -> str:
@@ -524,6 +543,7 @@ CHECKS: tuple[Check, ...] = (
     *DAYU_CHECKS,
     check_is_possible,
     expectations_parse,
+    shown_metrics_exist,
     published_metrics_exist,
 )
 WARNINGS: tuple[Check, ...] = (

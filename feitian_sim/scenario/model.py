@@ -124,6 +124,11 @@ class Scenario(StrictModel):
         description="What must hold, METRIC OP VALUE; decides the exit code.",
         examples=[["pangu.chunks_lost == 0", "pangu.recovery_s.p95 < 30m"]],
     )
+    show: tuple[str, ...] = Field(
+        default=(),
+        description="Metrics that the summary, the report and comparisons show. Default: each subsystem's headlines.",
+        examples=[["pangu.time_at_risk_s", "pangu.read_latency_s.p99"]],
+    )
     expected_failures: tuple[ExpectedFailure, ...] = Field(
         default=(), description="Variants of the sweep that are meant to fail; they do not change the exit code."
     )

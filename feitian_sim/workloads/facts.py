@@ -15,6 +15,15 @@ class OperationDropped(Fact):
     why: str
 
 
+@fact("workloads.request", canonical=False)
+class RequestEnded(Fact):
+    """A request has ended, of a load whose other facts do not name the load: a job, a flow, a request to a core."""
+
+    load: str
+    start_ns: int
+    ok: bool
+
+
 @fact("workloads.account")
 class LoadAccount(Fact):
     """Totals of a load whose single operations are no canonical facts, so that the digest covers what its clients saw.

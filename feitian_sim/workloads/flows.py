@@ -6,7 +6,7 @@ from feitian_sim.hardware import Flow, Machine
 from feitian_sim.kernel import LoadComplete, ScenarioError
 from feitian_sim.workloads.config import FlowsLoad
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import FlowFailed, FlowFinished
+from feitian_sim.workloads.facts import FlowFailed, FlowFinished, RequestEnded
 from feitian_sim.workloads.flow_rows import FlowRow, read_flows
 from feitian_sim.workloads.trace_span import outside_the_run
 
@@ -65,10 +65,12 @@ class FlowReplay:
             self.finished += 1
             unfinished.end(number)
             self._sim.emit(FlowFinished(row.id, src.name, dst.name, row.size_bytes, start_ns, self._sim.now))
+            self._sim.emit(RequestEnded(self.name, start_ns, ok=True))
 
         def fail(_: Flow, reason: str) -> None:
             self.failed += 1
             unfinished.end(number)
             self._sim.emit(FlowFailed(row.id, src.name, dst.name, reason))
+            self._sim.emit(RequestEnded(self.name, start_ns, ok=False))
 
         self._network.transfer(src, dst, row.size_bytes, owner=self._owner, on_done=done, on_fail=fail)

@@ -19,6 +19,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.custom_jobs import OwnJob
+from feitian_sim.workloads.facts import RequestEnded
 from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
 from feitian_sim.workloads.fuxi_facts import JobRefused, JobStopAsked, LoadAccount, TraceDropped, TraceNoted, TraceRead
 from feitian_sim.workloads.job_client import JobClient, JobTaker
@@ -80,6 +81,7 @@ class Submissions:
         if not isinstance(answer, Submitted):
             self.refused += 1
             self._sim.emit(JobRefused(self._name, app, str(answer)))
+            self._sim.emit(RequestEnded(self._name, since_ns, ok=False))
             self._sim.call_later(_BREATH_NS, ended, False)
             return
         self._kept[app] = since_ns
@@ -93,8 +95,8 @@ class Submissions:
             client.stop(app, lambda _: None)
 
     def _ended(self, app: str, ended: Ended, status: object) -> None:
-        del self._kept[app]
         ok = isinstance(status, Status) and status.state == "finished"
+        self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok))
         if ok:
             self.finished += 1
         else:

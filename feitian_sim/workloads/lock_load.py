@@ -18,7 +18,7 @@ from feitian_sim.nuwa.lock import Lock
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.fencing import FencedResource
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import LockAcquired, LockHeld, ResourceTouched
+from feitian_sim.workloads.facts import LockAcquired, LockHeld, RequestEnded, ResourceTouched
 from feitian_sim.workloads.lock_config import LockLoad
 
 _DEADLINE_NS = 5 * SECOND
@@ -209,6 +209,7 @@ class LockClient:
         self._token = token
         self._held_ns = self._sim.now
         waited_ns = self._held_ns - self._wants_ns
+        self._sim.emit(RequestEnded(self._load.name, self._wants_ns, ok=True))
         self._wants_ns = -1
         self._sim.emit(LockAcquired(self._load.name, self._load.directory(self._number), self._name, waited_ns))
         self._load.held += 1

@@ -10,7 +10,7 @@ from feitian_sim.kernel import LoadComplete, Unfinished
 from feitian_sim.workloads.arrival import Arrivals
 from feitian_sim.workloads.config import RequestsLoad
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import RequestServed
+from feitian_sim.workloads.facts import RequestEnded, RequestServed
 
 
 class RequestQueue:
@@ -68,6 +68,7 @@ class RequestQueue:
         arrived_ns = self._open.pop(number)
         waited_ns = self._sim.now - arrived_ns - service_ns
         self._sim.emit(RequestServed(self._machine.name, arrived_ns, waited_ns, service_ns))
+        self._sim.emit(RequestEnded(self.name, arrived_ns, ok=True))
 
     def _tell_open(self) -> None:
         """Report unfinished requests: first those lost in a crash of the machine, then those on a core, then the

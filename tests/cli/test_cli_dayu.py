@@ -59,9 +59,9 @@ def test_a_rollout_that_would_be_refused_has_its_line(tiny: Path, capsys: pytest
 def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, capsys: pytest.CaptureFixture[str]):
     assert applied(tiny) == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 25
+    assert len(lines) <= 30
     assert lines[0].startswith("kuafu 1.1, begun at 5.017 s: done after ")
-    assert lines[-1].startswith("Next     feitian verify")
+    assert lines[-1].startswith("Next     feitian explore")
 
 
 def test_a_pause_says_whose_it_is_and_since_when(tiny: Path, capsys: pytest.CaptureFixture[str]):

@@ -38,7 +38,7 @@ def test_the_answer_fits_on_a_screen_and_ends_with_what_to_type_next(
 ) -> None:
     assert _run(queue, "--runs", "2") == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
-    assert len(lines) <= 25
+    assert len(lines) <= 30
     assert any(line.startswith("Results") for line in lines[-5:])
     assert lines[-1].startswith("Next     feitian verify")
 
@@ -52,7 +52,9 @@ def test_what_had_not_ended_may_leave_an_expectation_open(queue: Path, capsys: p
     expected = "expect=[workloads.request_response_s.max < 1m, workloads.request_response_s.max < 1s]"
     never_served = "load[0].service={kind: constant, value: 1h}"
     assert _run(queue, "--set", expected, "--set", never_served) == ExitCode.FAILED
-    assert "not known: max < 1m  FAILED max < 1s" in capsys.readouterr().out
+    words = [line.split()[:4] for line in capsys.readouterr().out.splitlines()]
+    assert ["UNKNOWN", "workloads.request_response_s.max", "<", "1m"] in words
+    assert ["FAILED", "workloads.request_response_s.max", "<", "1s"] in words
 
 
 @pytest.mark.parametrize(

@@ -46,7 +46,7 @@ def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool
     (folder / "scenario.resolved.yaml").write_text(SCENARIO, encoding="utf-8")
     (folder / "manifest.json").write_text(json.dumps(MANIFEST), encoding="utf-8")
     names = ("name", "value", "unit", "definition", "interval")
-    about = {"unit": "", "runs": runs, "runs_held": runs, "at_least": False}
+    about = {"unit": "", "runs": runs, "at_least": False}
     summary = {
         "schema_version": 1,
         "scenario": "rack-power-loss",
@@ -54,8 +54,24 @@ def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool
         "digest": "ab" * 32,
         "metrics": [dict(zip(names, row, strict=True), runs=runs, at_least=False) for row in METRICS],
         "expectations": [
-            {"text": "pangu.chunks_lost == 0", "ok": True, "value": 0, **about},
-            {"text": "pangu.recovery_s.p95 < 15m", "ok": False, "value": 1213.25, **about},
+            {
+                "text": "pangu.chunks_lost == 0",
+                "metric": "pangu.chunks_lost",
+                "ok": True,
+                "value": 0,
+                "runs_held": runs,
+                "runs_failed": 0,
+                **about,
+            },
+            {
+                "text": "pangu.recovery_s.p95 < 15m",
+                "metric": "pangu.recovery_s.p95",
+                "ok": False,
+                "value": 1213.25,
+                "runs_held": 0,
+                "runs_failed": runs,
+                **about,
+            },
         ],
     }
     (folder / "summary.json").write_text(json.dumps(summary), encoding="utf-8")

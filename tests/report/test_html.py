@@ -87,11 +87,11 @@ def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one
 
 
 def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
-    assert "1 of 2 expectations held" in text
+    assert "1 of 2 expectations met" in text
     assert "pangu.recovery_s.p95 &lt; 15m" in text
 
 
-@pytest.mark.parametrize(("failed", "words"), [(1, "✗ failed"), (0, "? not known")])
+@pytest.mark.parametrize(("failed", "words"), [(1, "FAILED"), (0, "UNKNOWN")])
 def test_not_known_is_not_failed(tmp_path: Path, failed: int, words: str) -> None:
     folder = write_results(tmp_path / "run", twin=False, eventful=False)
     path = folder / "summary.json"
@@ -99,7 +99,7 @@ def test_not_known_is_not_failed(tmp_path: Path, failed: int, words: str) -> Non
     summary["expectations"][1] |= {"at_least": True, "runs_held": 0, "runs_failed": failed}
     path.write_text(json.dumps(summary), encoding="utf-8")
     evidence = Evidence(folder)
-    assert re.findall(r">(\S (?:held|failed|not known))<", page(evidence, gallery(evidence))) == ["✓ held", words]
+    assert re.findall(r">(PASS|FAILED|UNKNOWN)<", page(evidence, gallery(evidence))) == [words, "PASS"]
 
 
 def test_what_users_wrote_is_escaped(text: str) -> None:

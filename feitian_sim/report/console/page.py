@@ -14,11 +14,11 @@ from typing import Any
 
 import numpy as np
 
+from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
-from feitian_sim.report.incident_phases import fault_windows
 from feitian_sim.report.machine_views import STATES, View, views_of
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, output_file

@@ -8,10 +8,10 @@ from matplotlib.layout_engine import ConstrainedLayoutEngine
 from matplotlib.patheffects import withStroke
 from matplotlib.ticker import FixedLocator
 
+from feitian_sim.experiments.answer.timeline import Link, spans_layers
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.axis_units import Scale, run_time
 from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
-from feitian_sim.report.incident_chain import Link, chain, spans_layers
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import BLUE, MARK_GREY, VERMILLION, paper_style
@@ -21,8 +21,8 @@ _ROW_IN = 0.19
 
 
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
-    """A row for each link of the chain in run 0, with its duration."""
-    links = chain(evidence.runs[0], evidence.duration_s) if evidence.runs else ()
+    """A row for each link of the timeline in run 0, with its duration."""
+    links = evidence.answer.timeline
     if not spans_layers(links):
         return Omitted("no fault had effects in several layers of the platform")
     start_s = links[0].start_s

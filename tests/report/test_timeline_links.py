@@ -1,19 +1,24 @@
-"""The chain of a fault is read layer by layer, and what has not ended says so."""
+"""The timeline of a fault is read layer by layer; what has not ended is marked."""
 
 from __future__ import annotations
 
 import numpy as np
 from test_incident_phases import started, tables
 
+from feitian_sim.experiments.answer.requests import Requests
+from feitian_sim.experiments.answer.timeline import Link, incident_window, spans_layers, timeline
 from feitian_sim.kernel.metric import Column
-from feitian_sim.report.incident_chain import Link, chain, spans_layers
 
 
 def _facts(**columns: list[object]) -> dict[str, Column]:
     return {name: np.array(values) for name, values in columns.items()}
 
 
-def test_each_layer_tells_its_span_since_the_first_fault() -> None:
+def _requests(start_s: list[float], end_s: list[float], failed: list[bool]) -> dict[str, Requests]:
+    return {"web": Requests(np.array(start_s), np.array(end_s), np.array(failed), run_end_s=100.0)}
+
+
+def test_each_layer_has_its_span_since_the_first_fault() -> None:
     run = tables(
         faults_started=started("rack-power-loss", 10.0, target="r0"),
         faults_ended=started("rack-power-loss", 50.0, target="r0"),
@@ -26,48 +31,56 @@ def test_each_layer_tells_its_span_since_the_first_fault() -> None:
             time_s=[5.0, 6.0, 19.0, 40.0], start_s=[4.9, 5.9, 11.0, 39.9], error=["", "", "504", ""], tries=[1, 1, 2, 1]
         ),
     )
-    links = {(link.layer, link.what): (link.start_s, link.end_s) for link in chain(run, 100.0)}
-    assert links == {
+    found = timeline(
+        run, _requests([4.9, 5.9, 11.0, 12.0, 39.9], [5.0, 6.0, 19.0, 15.0, 40.0], [False, False, True, False, False])
+    )
+    assert {(link.layer, link.what): (link.start_s, link.end_s) for link in found} == {
         ("hardware", "rack-power-loss r0"): (10.0, 50.0),
         ("Nuwa", "no leader"): (10.0, 12.0),
-        # One of the two partitions is served by nobody until the end.
-        ("OTS", "partitions unserved"): (10.0, None),
+        # One of the two partitions stays down until the end.
+        ("OTS", "partitions down"): (10.0, None),
         ("RDS", "no primary"): (10.0, 21.0),
-        ("ACE", "requests sent again"): (11.0, 19.0),
-        ("users", "errors"): (11.0, 19.0),
-        ("users", "slow pages"): (11.0, 19.0),
+        ("ACE", "retries"): (11.0, 19.0),
+        ("users", "web: errors"): (11.0, 19.0),
+        ("users", "web: slow"): (12.0, 15.0),
     }
-    assert spans_layers(chain(run, 100.0))
+    assert spans_layers(found)
+    assert incident_window(run, found) == (10.0, 100.0)
 
 
-def test_without_a_fault_there_is_no_chain() -> None:
-    assert chain(tables(), 100.0) == ()
+def test_without_a_fault_there_is_no_timeline() -> None:
+    assert timeline(tables(), {}) == ()
+    assert incident_window(tables(), ()) is None
     assert not spans_layers(())
 
 
-def test_what_comes_after_a_quiet_time_is_told_by_itself() -> None:
-    run = tables(
-        faults_started=started("rack-power-loss", 10.0, target="r0"),
-        faults_ended=started("rack-power-loss", 250.0, target="r0"),
-        ace_page=_facts(
-            time_s=[5.0, 14.0, 30.0, 252.0],
-            start_s=[4.9, 11.0, 20.0, 251.0],
-            error=["", "502", "502", "502"],
-            tries=[1] * 4,
-        ),
-    )
-    errors = [(link.start_s, link.end_s, link.cause) for link in chain(run, 300.0) if link.what == "errors"]
-    assert errors == [(11.0, 30.0, "2 pages ended with an error"), (251.0, 252.0, "1 pages ended with an error")]
+def test_errors_after_a_quiet_time_are_a_wave_of_their_own() -> None:
+    run = tables(faults_started=started("rack-power-loss", 10.0, target="r0"))
+    links = timeline(run, _requests([4.9, 11.0, 20.0, 71.0], [5.0, 14.0, 30.0, 72.0], [False, True, True, True]))
+    errors = [(link.start_s, link.end_s, link.cause) for link in links if link.what == "web: errors"]
+    assert errors == [(11.0, 30.0, "2 requests failed"), (71.0, 72.0, "1 request failed")]
+
+
+def test_an_incident_ends_with_the_recovery_and_a_gray_failure_with_the_fault() -> None:
+    failover = {
+        "rds_primary_stopped": _facts(time_s=[10.0], database=["orders"]),
+        "rds_primary_ready": _facts(time_s=[21.0], database=["orders"]),
+    }
+    crash = tables(faults_started=started("machine-crash", 10.0), **failover)
+    gray = tables(faults_started=started("disk-slow", 10.0), faults_ended=started("disk-slow", 60.0))
+    twice = tables(faults_started=started("machine-crash", 10.0, 70.0), **failover)
+    windows = [incident_window(run, timeline(run, {})) for run in (crash, gray, twice)]
+    assert windows == [(10.0, 21.0), (10.0, 60.0), (10.0, 100.0)]
 
 
 def _link(layer: str, **facts: dict[str, Column]) -> Link | None:
     """The last link of a layer after a fault from 10 s to 50 s."""
     run = tables(faults_started=started("machine-crash", 10.0), faults_ended=started("machine-crash", 50.0), **facts)
-    return {link.layer: link for link in chain(run, 100.0)}.get(layer)
+    return {link.layer: link for link in timeline(run, {})}.get(layer)
 
 
 def test_a_fault_that_lasts_until_the_end_has_not_ended() -> None:
-    (fault,) = chain(tables(faults_started=started("machine-crash", 10.0)), 100.0)
+    (fault,) = timeline(tables(faults_started=started("machine-crash", 10.0)), {})
     assert fault.end_s is None
 
 
@@ -81,8 +94,8 @@ def test_re_replication_that_ends_because_the_servers_return_says_so() -> None:
         assert link is not None
         return link.cause
 
-    assert cause(0) == "replicas of 3 chunks are copied"
-    assert cause(7) == "replicas of 3 chunks are copied; 7 chunks still lacked a replica when the fault ended"
+    assert cause(0) == "3 replicas copied"
+    assert cause(7) == "3 replicas copied, 7 left when the fault ended"
 
 
 def test_a_repair_from_before_the_fault_is_no_link() -> None:

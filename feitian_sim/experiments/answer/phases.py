@@ -15,9 +15,8 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
-from feitian_sim.report.series import Floats
 
 #: More faults than this are a climate, not a story.
 _STORY_FAULTS = 4

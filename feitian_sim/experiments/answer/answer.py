@@ -1,0 +1,119 @@
+"""Computes the answer of an experiment. The timeline and the loads are those of its first run."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from pydantic import TypeAdapter
+
+from feitian_sim.experiments.answer.requests import WindowStats, requests_of
+from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
+from feitian_sim.experiments.fact_lookup import FactLookup
+from feitian_sim.kernel.metric import Metric, Tables
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.metrics import declared
+from feitian_sim.workloads.validation import load_names
+
+_MAX_HEADLINES = 4
+#: The statistics that ``show`` stands for when it names a metric of many values without one.
+_DEFAULT_STATISTICS = ("p50", "p99")
+
+
+@dataclass(frozen=True, slots=True)
+class LoadResult:
+    """One load. ``during`` covers the incident, or the whole run after the warm-up if there was none."""
+
+    name: str
+    before: WindowStats | None
+    during: WindowStats | None
+    #: False for loads that record no single requests, such as packing or an attack.
+    has_requests: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Headline:
+    """A value that the summary shows: its name (``pangu.read_latency_s.p99``) and its label."""
+
+    name: str
+    label: str
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """What a reader needs first."""
+
+    question: str = ""
+    timeline: tuple[Link, ...] = ()
+    #: Start and end of the incident; None without a fault or a planned change.
+    incident_s: tuple[float, float] | None = None
+    loads: tuple[LoadResult, ...] = ()
+    #: What is limited (``repair``, ``load``), and by what.
+    bottlenecks: tuple[tuple[str, str], ...] = ()
+    headlines: tuple[Headline, ...] = ()
+    #: Whether the scenario chose the headlines with ``show``.
+    has_show: bool = False
+
+    def document(self) -> dict[str, Any]:
+        """The ``answer`` of summary.json."""
+        document: dict[str, Any] = TypeAdapter(Answer).dump_python(self, mode="json")
+        return document
+
+    @staticmethod
+    def from_document(document: Mapping[str, Any]) -> Answer:
+        """The inverse of :meth:`document`. Raises ValueError for a document of another shape."""
+        return TypeAdapter(Answer).validate_python(document)
+
+
+def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[str, float]) -> Answer:
+    """The answer from the folder and the facts of the first run, and the metric values over all runs."""
+    scenario = loaded.scenario
+    ended = FactLookup(run_folder).requests()
+    requests = {name: requests_of(tables, name, ended) for name in load_names(scenario.load)}
+    links = timeline(tables, {name: found for name, found in requests.items() if found is not None})
+    window = incident_window(tables, links)
+    loads = []
+    for name, found in requests.items():
+        if found is None:
+            loads.append(LoadResult(name, None, None, has_requests=False))
+        elif window is None:
+            loads.append(LoadResult(name, None, found.within(tables.warmup_s, tables.duration_s)))
+        else:
+            from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
+            loads.append(LoadResult(name, found.within(from_s, window[0], ended_only=True), found.within(*window)))
+    names = _shown(loaded) or default_headlines(declared(scenario.subsystems), values, after_incident=bool(links))
+    return Answer(
+        question=" ".join((scenario.question or "").split()),
+        timeline=links,
+        incident_s=window,
+        loads=tuple(loads),
+        headlines=tuple(Headline(name, loaded.metrics.label(name)) for name in names),
+        has_show=bool(scenario.show),
+    )
+
+
+def _shown(loaded: Loaded) -> list[str]:
+    """The names of the values that the scenario's ``show`` selects."""
+    names = []
+    for name in loaded.scenario.show:
+        metric, statistic = loaded.metrics.split(name)
+        expands = metric.statistics and statistic is None
+        names += [f"{name}.{default}" for default in _DEFAULT_STATISTICS] if expands else [name]
+    return names
+
+
+def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *, after_incident: bool) -> list[str]:
+    """The names of a few headline values of each subsystem that did something, the highest layer first.
+
+    ``metrics`` are in the order of declaration, from the lowest layer up. A zero is shown only for a loss after an
+    incident, where "nothing was lost" is an answer.
+    """
+    by_subsystem: dict[str, list[str]] = {}
+    for metric in metrics:
+        names = by_subsystem.setdefault(metric.id.partition(".")[0], [])
+        shows_zero = after_incident and metric.category == "loss"
+        names += [name for name in metric.headline_names() if name in values and (values[name] or shows_zero)]
+    active = [names for names in reversed(by_subsystem.values()) if any(values[name] for name in names)]
+    return [name for names in active for name in names[:_MAX_HEADLINES]]

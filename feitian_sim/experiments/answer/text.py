@@ -1,0 +1,136 @@
+"""The answer as sentences and table rows, the same for the terminal and the HTML report."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import groupby
+from operator import attrgetter
+
+from feitian_sim.experiments.answer.answer import Answer, LoadResult
+from feitian_sim.experiments.answer.requests import WindowStats
+from feitian_sim.experiments.answer.timeline import Link
+from feitian_sim.experiments.summary import Verdict
+from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
+
+Row = tuple[str, ...]
+TIMELINE_COLUMNS = ("layer", "event", "after", "lasted", "detail")
+_LOAD_COLUMNS: dict[str, Callable[[WindowStats], str]] = {
+    "rate": lambda stats: format_quantity(stats.rate_per_s, "1/s"),
+    "errors": lambda stats: _errors(stats),
+    "p50": lambda stats: format_seconds(stats.latency("p50_s")),
+    "p99": lambda stats: format_seconds(stats.latency("p99_s")),
+    "max": lambda stats: format_seconds(stats.latency("max_s")),
+}
+LOAD_COLUMNS = ("load", *_LOAD_COLUMNS)
+
+
+def verdict_word(verdict: Verdict) -> str:
+    """``PASS``, ``FAILED``, or ``UNKNOWN`` if what it measures had not ended when the run did."""
+    return "PASS" if verdict.held else "FAILED" if verdict.runs_failed else "UNKNOWN"
+
+
+def verdict_sentence(verdicts: Sequence[Verdict]) -> tuple[str, str]:
+    """The overall verdict as a word, and how many expectations were met."""
+    if not verdicts:
+        return "Verdict", "none: the scenario has no `expect:`"
+    words = [verdict_word(verdict) for verdict in verdicts]
+    overall = next(word for word in ("FAILED", "UNKNOWN", "PASS") if word in words)
+    return overall, f"{words.count('PASS')} of {len(words)} expectations met"
+
+
+def found_text(verdict: Verdict) -> str:
+    """The value found for an expectation; for several runs also in how many it was not met."""
+    if verdict.found is None:
+        return "nothing to measure"
+    text = format_quantity(verdict.found, verdict.unit)
+    if not verdict.held and not verdict.runs_failed:
+        text += ", not finished"
+    missed = verdict.runs_failed or verdict.runs - verdict.runs_held
+    return f"{text} (in {missed} of {verdict.runs} runs)" if missed and verdict.runs > 1 else text
+
+
+def incident_sentence(trigger: Link) -> str:
+    """The fault or planned change with which a timeline starts."""
+    lasted = "until the end of the run" if trigger.end_s is None else f"for {_lasted(trigger)}"
+    parts = (f"{trigger.what} at {format_seconds(trigger.start_s)}", lasted if trigger.end_s != trigger.start_s else "")
+    return ", ".join(part for part in (*parts, trigger.cause) if part)
+
+
+def timeline_rows(links: Sequence[Link]) -> list[Row]:
+    """A row for each link after the trigger, with the columns ``TIMELINE_COLUMNS``."""
+    return [
+        (link.layer, link.what, format_seconds(link.start_s - links[0].start_s), _lasted(link), link.cause)
+        for link in links[1:]
+    ]
+
+
+def layer_rows(links: Sequence[Link]) -> list[Row]:
+    """The timeline in short: each layer with its events, as ``re-replication 2 min (after 20 s)``."""
+
+    def event(link: Link) -> str:
+        after_s = link.start_s - links[0].start_s
+        return f"{link.what} {_lasted(link)}" + (f" (after {format_seconds(after_s)})" if after_s >= 1 else "")
+
+    return [(layer, "; ".join(map(event, same))) for layer, same in groupby(links[1:], attrgetter("layer"))]
+
+
+def _lasted(link: Link) -> str:
+    return "unfinished" if link.end_s is None else format_seconds(link.end_s - link.start_s)
+
+
+def load_window_sentence(answer: Answer) -> str:
+    """Which requests the table of loads covers."""
+    if answer.incident_s is None:
+        return "after the warm-up"
+    start_s, end_s = answer.incident_s
+    return f"before → during the incident (the {format_seconds(end_s - start_s)} from its start)"
+
+
+def load_rows(answer: Answer) -> list[Row]:
+    """A row for each load, with the columns ``LOAD_COLUMNS``."""
+    return [_load_row(load, compared=answer.incident_s is not None) for load in answer.loads]
+
+
+def _load_row(load: LoadResult, *, compared: bool) -> Row:
+    if load.before is None and load.during is None:
+        return load.name, "not active" if load.has_requests else "no requests recorded"
+    windows = (load.before, load.during) if compared else (load.during,)
+    cells = [[cell(stats) if stats else "-" for stats in windows] for cell in _LOAD_COLUMNS.values()]
+    return load.name, *map(_change, cells)
+
+
+def _change(texts: Sequence[str]) -> str:
+    """``12 → 15 ms``: a unit that both values share is written once."""
+    if len(texts) == 2:
+        for unit in ("/s", " " + texts[1].rpartition(" ")[2]):
+            if all(text.endswith(unit) for text in texts):
+                return f"{texts[0].removesuffix(unit)} → {texts[1]}"
+    return " → ".join(texts)
+
+
+def _errors(stats: WindowStats) -> str:
+    if not stats.errors:
+        return "0"
+    share = stats.errors / (stats.errors + stats.succeeded + stats.open)
+    return f"{format_number(stats.errors)} ({format_quantity(float(f'{share:.2g}'), 'ratio')})"
+
+
+def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
+    """The answer in prose: what was not met, the incident, its effect on each load, and the bottlenecks."""
+    sentences = [f"Not met: {verdict.text}; found {found_text(verdict)}." for verdict in verdicts if not verdict.held]
+    if answer.timeline and answer.incident_s is not None:
+        start_s, end_s = answer.incident_s
+        is_over = all(link.end_s is not None for link in answer.timeline[1:])
+        effects = f"were over after {format_seconds(end_s - start_s)}" if is_over else "had not ended with the run"
+        sentences.append(f"Incident: {incident_sentence(answer.timeline[0])}.")
+        sentences += [f"Its effects {effects}."] if answer.timeline[1:] else []
+    sentences += [_load_sentence(load.name, load.before, load.during) for load in answer.loads[:3] if load.during]
+    return [*sentences, *(f"{what.capitalize()}: {text}." for what, text in answer.bottlenecks)]
+
+
+def _load_sentence(name: str, before: WindowStats | None, during: WindowStats) -> str:
+    errors = f"{_errors(during)} errors" if during.errors else "no errors"
+    p99 = format_seconds(during.latency("p99_s"))
+    if before is None:
+        return f"Load {name} completed {format_quantity(during.rate_per_s, '1/s')} with {errors} and a p99 of {p99}."
+    return f"Load {name} saw {errors}, and its p99 went from {format_seconds(before.latency('p99_s'))} to {p99}."

@@ -1,0 +1,315 @@
+"""The timeline of an incident: what the first fault or planned change of a run did in each layer, up to the users.
+
+Each link is a span of time with its cause, read from the facts of that layer alone. A link that had not ended when the
+run did has no end.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+import numpy as np
+
+from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time, phases
+from feitian_sim.experiments.answer.requests import Requests
+from feitian_sim.experiments.rollout_history import rollouts_of
+from feitian_sim.kernel.metric import Column, Floats, Tables, rows
+from feitian_sim.kernel.number_format import format_seconds
+from feitian_sim.services.ecs.metrics import outages
+
+#: A request is slow if it takes this many times the p99 before the incident, and longer than any request before it.
+_SLOW = 2.0
+#: A wave of failed or slow requests ends after this many seconds without another one.
+_QUIET_S = 30.0
+#: The last of this many links of a load stands for all of its remaining waves.
+_MAX_WAVES = 2
+#: The number of layers from which an incident gets the figure of layers.
+_MIN_LAYERS = 4
+_MAX_TARGETS = 3
+_MONITORING, _USERS = "Shennong", "users"
+
+
+@dataclass(frozen=True, slots=True)
+class Link:
+    """One span of the timeline. ``end_s`` is None if it had not ended when the run did."""
+
+    layer: str
+    what: str
+    start_s: float
+    end_s: float | None
+    cause: str
+
+
+@dataclass(frozen=True, slots=True)
+class _Incident:
+    """The facts of a run from its trigger on."""
+
+    run: Tables
+    requests: Mapping[str, Requests]
+    start_s: float
+    #: When the trigger ended.
+    end_s: float
+
+    def after(self, kind: str, **equal: object) -> dict[str, Column]:
+        """The facts of a kind since the trigger, of those with these values."""
+        found = rows(self.run.columns(kind), **equal)
+        if not found:
+            return {}
+        chosen = found["time_s"] >= self.start_s
+        return {name: column[chosen] for name, column in found.items()} if chosen.any() else {}
+
+
+#: A link without its layer: (what, start, end, cause).
+_Span = tuple[str, float, float | None, str]
+_Layer = Callable[[_Incident], Iterator[_Span]]
+
+
+def timeline(run: Tables, requests: Mapping[str, Requests]) -> tuple[Link, ...]:
+    """The trigger, then the links by layer and by time; empty without a fault or a planned change.
+
+    ``requests`` are those of each load, by its name.
+    """
+    triggers = [link for link in (_fault(run), _rollout(run), _operation(run)) if link is not None]
+    if not triggers:
+        return ()
+    trigger, *others = sorted(triggers, key=lambda link: link.start_s)
+    incident = _Incident(run, requests, trigger.start_s, run.duration_s if trigger.end_s is None else trigger.end_s)
+    links = [trigger, *others]
+    for layer, spans in _LAYERS.items():
+        for what, start_s, end_s, cause in sorted(spans(incident), key=lambda span: (span[1], span[2] or np.inf)):
+            links.append(Link(layer, what, max(trigger.start_s, start_s), end_s, cause))
+    return tuple(links)
+
+
+def incident_window(run: Tables, links: Sequence[Link]) -> tuple[float, float] | None:
+    """From the trigger until the platform and its users have recovered; None for an empty timeline.
+
+    A single fault that the platform reacts to is over with the recovery, even if the hardware stays down: a longer window
+    would dilute the latency percentiles. Anything else (a gray failure, a rollout, several faults) lasts to its own end.
+    """
+    if not links:
+        return None
+    trigger, faults = links[0], fault_windows(run, run.duration_s)
+    recovery = [link for link in links[1:] if link.layer not in (_MONITORING, _USERS)]
+    first_waves = {link.what: link for link in reversed(links) if link.layer == _USERS}
+    ends = [link.end_s for link in (*recovery, *first_waves.values())]
+    if not recovery or trigger.layer != "hardware":
+        ends.append(trigger.end_s if trigger.end_s != trigger.start_s or ends else None)
+    if any(fault.start_s > trigger.start_s for fault in faults):
+        ends += [fault.end_s for fault in faults]
+    return trigger.start_s, max(run.duration_s if end_s is None else end_s for end_s in ends)
+
+
+def spans_layers(links: Sequence[Link]) -> bool:
+    """Whether the incident had effects in several layers; one of the file system alone has figures of its own."""
+    return len(dict.fromkeys(link.layer for link in links)) >= _MIN_LAYERS
+
+
+# Triggers
+
+
+def _listed(names: Sequence[str]) -> str:
+    more = f" and {len(names) - _MAX_TARGETS} more" if len(names) > _MAX_TARGETS else ""
+    return ", ".join(names[:_MAX_TARGETS]) + more
+
+
+def _fault(run: Tables) -> Link | None:
+    windows = fault_windows(run, run.duration_s)
+    if not windows:
+        return None
+    first = [window for window in windows if window.start_s == windows[0].start_s]
+    kinds, targets = (list(dict.fromkeys(getattr(window, name) for window in first)) for name in ("kind", "target"))
+    end_s, later = max(window.end_s for window in first), windows[len(first) :]
+    cause = f"then {len(later)} more from {format_seconds(later[0].start_s)} on" if later else ""
+    what = f"{_listed(kinds)} {_listed(targets)}".rstrip()
+    return Link("hardware", what, first[0].start_s, end_s if end_s < run.duration_s else None, cause)
+
+
+def _rollout(run: Tables) -> Link | None:
+    rollouts = [rollout for rollout in rollouts_of(run) if rollout.versions]
+    if not rollouts:
+        return None
+    first, last = rollouts[0], rollouts[-1]
+    what = f"rollout of {first.what if len(first.versions) == 1 else f'{len(first.versions)} modules'}"
+    outcome = {"under way": "in progress", "done": "completed"}.get(first.outcome, first.outcome.replace("-", " "))
+    cause = outcome + (f": {first.reason}" if first.reason else "")
+    cause += f", then {len(rollouts) - 1} more" if rollouts[1:] else ""
+    return Link("Dayu", what, first.began_s, last.ended_s, cause)
+
+
+def _operation(run: Tables) -> Link | None:
+    ordered = run.columns("operations.ordered")
+    if not ordered:
+        return None
+    action, start_s = str(ordered["action"][0]), _first(ordered)
+    machines = list(dict.fromkeys(rows(ordered, action=action)["machine"].tolist()))
+    return Link("operator", f"{action} {_listed(machines)}", start_s, start_s, "")
+
+
+# Layers
+
+
+def _first(found: Mapping[str, Column], column: str = "time_s") -> float:
+    return float(found[column].min())
+
+
+def _last(found: Mapping[str, Column], column: str = "time_s") -> float:
+    return float(found[column].max())
+
+
+def _counted(count: int, noun: str) -> str:
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def _nuwa(incident: _Incident) -> Iterator[_Span]:
+    found = incident.after("replog.leader_absent", group="nuwa")
+    if found:
+        yield "no leader", _first(found, "start_s"), _first(found), "until a new leader is elected"
+
+
+def _no_master(incident: _Incident, subsystem: str) -> Iterator[_Span]:
+    stopped = incident.after(f"{subsystem}.master_stopped")
+    if stopped:
+        ready_s = incident.run.column(f"{subsystem}.master_ready", "time_s")
+        later_s = ready_s[ready_s >= _first(stopped)]
+        end_s = float(later_s.min()) if len(later_s) else None
+        yield "no master", _first(stopped), end_s, "failover waits for its Nuwa session to end"
+
+
+def _pangu(incident: _Incident) -> Iterator[_Span]:
+    yield from _no_master(incident, "pangu")
+    dead = incident.after("pangu.server_dead")
+    if dead:
+        yield (
+            "detection",
+            incident.start_s,
+            _first(dead),
+            f"{_counted(len(dead['time_s']), 'chunk server')} declared dead",
+        )
+    repairs = incident.after("pangu.repair")
+    if repairs and (started := repairs["started_s"] >= incident.start_s).any():
+        restored = [phase.time_s for phase in phases(incident.run, incident.run.duration_s) if phase.name == "restored"]
+        cause = f"{_counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
+        if missing := _under_replicated_at_end(incident):
+            cause += f", {missing:,} left when the fault ended"
+        yield "re-replication", float(repairs["started_s"][started].min()), restored[0] if restored else None, cause
+
+
+def _under_replicated_at_end(incident: _Incident) -> int:
+    """The under-replicated chunks at the last sample of a fault that has ended. Servers that return bring theirs."""
+    missing = missing_over_time(incident.run)
+    if missing is None or incident.end_s >= incident.run.duration_s:
+        return 0
+    times_s, chunks = missing
+    during = chunks[(times_s > incident.start_s) & (times_s < incident.end_s)]
+    return int(during[-1]) if len(during) else 0
+
+
+def _fuxi(incident: _Incident) -> Iterator[_Span]:
+    yield from _no_master(incident, "fuxi")
+    lost = incident.after("fuxi.machine_lost")
+    if lost:
+        yield "detection", incident.start_s, _first(lost), f"{_counted(len(lost['time_s']), 'machine')} declared lost"
+    ended = incident.after("fuxi.instance_ended")
+    if ended:
+        rerun = ended["ok"] & ((ended["attempt"] % 100 > 1) | ended["backup"]) & (ended["began_s"] >= incident.start_s)
+        if rerun.any():
+            cause = f"{_counted(int(rerun.sum()), 'instance')} lost or late"
+            yield "reruns", float(ended["began_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
+
+
+def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) -> float | None:
+    """When the last thing in ``gone`` returned; None if one did not. ``key`` is the column that names each thing."""
+    latest_s = 0.0
+    for name, gone_s in zip(gone[key].tolist(), gone["time_s"].tolist(), strict=True):
+        later_s = back["time_s"][(back[key] == name) & (back["time_s"] >= gone_s)] if back else ()
+        if not len(later_s):
+            return None
+        latest_s = max(latest_s, float(np.min(later_s)))
+    return latest_s
+
+
+def _partitions(incident: _Incident) -> Iterator[_Span]:
+    lost = incident.after("fuxi.partition_unloaded", why=("died", "lease"))
+    if lost:
+        cause = f"{_counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"
+        yield "partitions down", _first(lost), _back_s(lost, incident.after("fuxi.partition_loaded"), "partition"), cause
+
+
+def _instances(incident: _Incident) -> Iterator[_Span]:
+    down_s, back_s = outages(incident.run)
+    since = down_s >= incident.start_s
+    if since.any():
+        end_s = float(back_s[since].max())
+        cause = f"{_counted(int(since.sum()), 'instance')} to boot again"
+        yield "instances down", float(down_s[since].min()), end_s if np.isfinite(end_s) else None, cause
+
+
+def _databases(incident: _Incident) -> Iterator[_Span]:
+    stopped = incident.after("rds.primary_stopped")
+    if stopped:
+        end_s = _back_s(stopped, incident.after("rds.primary_ready"), "database")
+        yield "no primary", _first(stopped), end_s, "lease expiry, then promotion or a reboot"
+
+
+def _applications(incident: _Incident) -> Iterator[_Span]:
+    pages = incident.after("ace.page")
+    if pages and (retried := pages["tries"] > 1).any():
+        cause = f"{_counted(int(retried.sum()), 'page')} sent to another instance"
+        yield from _waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: cause, max_waves=1)
+
+
+def _users(incident: _Incident) -> Iterator[_Span]:
+    for load, requests in incident.requests.items():
+        yield from _load(incident, load, requests)
+
+
+def _load(incident: _Incident, load: str, requests: Requests) -> Iterator[_Span]:
+    """The waves of failed requests of one load, and of those that took much longer than before the incident."""
+    start_s, end_s, since = requests.start_s, requests.end_s, requests.end_s >= incident.start_s
+    failed = since & requests.failed
+    yield from _waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{_counted(n, 'request')} failed")
+    settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
+    usual_s = requests.latency_s[~since & ~requests.failed & (start_s >= settled_s)]
+    if len(usual_s):
+        limit_s = max(_SLOW * float(np.quantile(usual_s, 0.99)), float(usual_s.max()))
+        slow = since & ~requests.failed & (requests.latency_s > limit_s)
+        cause = f"took over {format_seconds(limit_s)}"
+        yield from _waves(f"{load}: slow", start_s[slow], end_s[slow], lambda n: f"{_counted(n, 'request')} {cause}")
+
+
+def _waves(
+    what: str, start_s: Floats, end_s: Floats, cause: Callable[[int], str], max_waves: int = _MAX_WAVES
+) -> Iterator[_Span]:
+    """Requests grouped into waves with quiet time between them; ``cause`` describes a wave by its number of requests."""
+    if not len(start_s):
+        return
+    order = np.argsort(start_s, kind="stable")
+    start_s, end_s = start_s[order], np.maximum.accumulate(end_s[order])
+    breaks = np.flatnonzero(start_s[1:] > end_s[:-1] + _QUIET_S) + 1
+    for wave in np.split(np.arange(len(start_s)), breaks[: max_waves - 1]):
+        last_s = float(end_s[wave[-1]])
+        yield what, float(start_s[wave[0]]), last_s if np.isfinite(last_s) else None, cause(len(wave))
+
+
+def _alarms(incident: _Incident) -> Iterator[_Span]:
+    fired = incident.after("shennong.alarm_fired")
+    if fired:
+        resolved = incident.after("shennong.alarm_resolved")
+        yield "detection", incident.start_s, _first(fired), "until the first alarm"
+        yield "alarms", _first(fired), _last(resolved) if resolved else None, _counted(len(fired["time_s"]), "alarm")
+
+
+#: From the bottom to the top.
+_LAYERS: Mapping[str, _Layer] = {
+    "Nuwa": _nuwa,
+    "Pangu": _pangu,
+    "Fuxi": _fuxi,
+    _MONITORING: _alarms,
+    "OTS": _partitions,
+    "ECS": _instances,
+    "RDS": _databases,
+    "ACE": _applications,
+    _USERS: _users,
+}

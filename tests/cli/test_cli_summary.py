@@ -1,0 +1,149 @@
+"""The summary of `feitian run` answers the scenario's question, in order, on one screen."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+import pytest
+
+from feitian_sim.cli import run as run_module
+from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.main import invoke
+from feitian_sim.cli.summary import print_footer, print_summary
+from feitian_sim.experiments.answer.answer import Headline, default_headlines
+from feitian_sim.experiments.answer.requests import Requests
+from feitian_sim.experiments.answer.timeline import Link
+from feitian_sim.experiments.run import Options, run
+from feitian_sim.kernel.metric import AtLeast, Metric
+
+INCIDENT = """
+name: incident
+question: What do readers feel when a machine dies?
+duration: 40s
+cluster: {racks: 4, machines_per_rack: 1, machine: {disks: 1}, clients: {machines: 1}}
+pangu: {heartbeat: {every: 1s, timeout: 5s}, dataset: {bytes: 256MiB, file_size: 64MiB}}
+load:
+  - {kind: read, name: serving, read_size: 64KiB, arrival: {kind: constant, rate: 2/s}}
+faults:
+  - {kind: machine-crash, at: 10s, target: {machine: r3/m0}}
+expect:
+  - pangu.chunks_lost == 0
+"""
+
+
+@pytest.fixture
+def incident(tmp_path: Path) -> Path:
+    path = tmp_path / "incident.yaml"
+    path.write_text(INCIDENT, encoding="utf-8")
+    return path
+
+
+def _run(path: Path, *arguments: str) -> ExitCode:
+    return invoke(["run", str(path), "-o", str(path.parent / "out"), "-q", *arguments])
+
+
+def _heads(text: str) -> list[str]:
+    return [line.split()[0] for line in text.splitlines() if not line.startswith(" ")]
+
+
+def test_the_sections_come_in_order_and_before_the_figures(
+    incident: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    before_drawing = []
+    monkeypatch.setattr(run_module, "draw", lambda folder: before_drawing.append(capsys.readouterr().out) or [])
+    assert _run(incident) == ExitCode.DONE
+    assert _heads(before_drawing[0]) == ["What", "PASS", "Incident", "Loads", "Limit", "Metrics"]
+    assert "machine-crash r3/m0 at 10 s" in before_drawing[0]
+    footer = capsys.readouterr().out
+    assert _heads(footer) == ["Run", "Results", "Next"]
+    assert "feitian explore" in footer
+
+
+def test_a_load_has_its_rate_before_and_during_the_incident(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """Two reads a second arrive throughout, and the two other replicas serve all of them."""
+    _run(incident, "--no-figures", "--json")
+    answer = json.loads(capsys.readouterr().out)["answer"]
+    (load,) = answer["loads"]
+    assert answer["incident_s"][0] == 10
+    assert [load[window]["rate_per_s"] for window in ("before", "during")] == pytest.approx([2, 2], rel=0.1)
+    assert [load[window]["errors"] for window in ("before", "during")] == [0, 0]
+
+
+def test_show_replaces_the_headlines_and_all_prints_everything(
+    incident: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    _run(incident, "--no-figures", "--set", "show=[pangu.servers_dead_count, pangu.read_latency_s]")
+    shown = capsys.readouterr().out.partition("Metrics")[2].partition("Run ")[0].splitlines()[1:]
+    names = ["pangu.servers_dead_count", "pangu.read_latency_s.p50", "pangu.read_latency_s.p99"]
+    assert [line.split()[-1] for line in shown] == names
+    _run(incident, "--no-figures", "--all")
+    assert "hardware.disk_read_bytes" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize(
+    ("name", "message"),
+    [
+        ("pangu.chunk_lost", "did you mean 'pangu.chunks_lost'"),
+        ("pangu.chunks_lost.p99", "is a single value"),
+        ("rds.failover_s", "the scenario has no rds"),
+    ],
+)
+def test_show_is_checked_before_the_run(
+    incident: Path, name: str, message: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert _run(incident, "--set", f"show=[{name}]") == ExitCode.REFUSED
+    assert message in capsys.readouterr().err
+
+
+def test_a_failed_expectation_suggests_why(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert _run(incident, "--no-figures", "--set", "expect=[pangu.servers_dead_count == 0]") == ExitCode.FAILED
+    assert capsys.readouterr().out.splitlines()[-1].startswith("Next     feitian why")
+
+
+def test_a_large_answer_fits_on_the_screen(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    done = run(incident, Options(output=incident.parent / "out"))
+    links = [Link(f"layer{number // 2}", "down", 10.0, 20.0, "detail " * 20) for number in range(40)]
+    headlines = tuple(Headline(f"part{number // 4}.value_count", "a value") for number in range(48))
+    answer = replace(done.answer, timeline=tuple(links), loads=done.answer.loads * 20, headlines=headlines)
+    print_summary(replace(done, answer=answer))
+    print_footer(replace(done, directory=Path("results")))
+    lines = capsys.readouterr().out.splitlines()
+    assert len(lines) <= 30
+    assert max(map(len, lines)) <= 100
+
+
+def test_a_closed_pipe_does_not_cost_the_results(incident: Path) -> None:
+    def closed(_: object) -> None:
+        raise BrokenPipeError
+
+    with pytest.raises(BrokenPipeError):
+        run(incident, Options(output=incident.parent / "out", on_results=closed))
+    assert len(list(incident.parent.glob("out/incident-*/manifest.json"))) == 1
+
+
+def test_headlines_leave_out_idle_subsystems_and_keep_zero_losses_after_an_incident() -> None:
+    def metric(name: str, **options: Any) -> Metric:
+        return Metric(
+            name, "", "", lambda tables: None, **{"label": name, "category": "total", "headline": True} | options
+        )
+
+    metrics = [metric("low.lost", category="loss"), metric("low.work"), metric("idle.work"), metric("high.work")]
+    values = {"low.lost": 0.0, "low.work": 3.0, "idle.work": 0.0, "high.work": 1.0}
+    assert default_headlines(metrics, values, after_incident=False) == ["high.work", "low.work"]
+    assert default_headlines(metrics, values, after_incident=True) == ["high.work", "low.lost", "low.work"]
+
+
+def test_a_request_that_spans_the_fault_belongs_to_the_incident() -> None:
+    """The fault is at 10 s. One request ends before it, one spans it, one fails, and one never ends."""
+    failed = np.array([False, False, True, False])
+    requests = Requests(np.array([0.0, 9.0, 11.0, 12.0]), np.array([1.0, 14.0, 12.0, np.inf]), failed, run_end_s=30.0)
+    before, during = requests.within(0.0, 10.0, ended_only=True), requests.within(10.0, 20.0)
+    assert before is not None
+    assert during is not None
+    assert (before.rate_per_s, before.errors, before.max_s) == (0.1, 0, 1.0)
+    assert (during.rate_per_s, during.errors, during.open, during.max_s) == (0.1, 1, 1, 18.0)
+    assert isinstance(during.latency("max_s"), AtLeast)
