@@ -83,8 +83,9 @@ class _Steps:
 
 
 def _print(document: dict[str, Any], directory: Path) -> None:
-    from feitian_sim.experiments.durability.words import remarks, table_rows, target_words
+    from feitian_sim.experiments.durability.words import answer_lines, remarks, table_rows
 
+    click.echo("\n".join(answer_lines(document)) + "\n")
     variants = document["variants"]
     for first in range(0, len(variants), _SIDE_BY_SIDE):
         some = variants[first : first + _SIDE_BY_SIDE]
@@ -93,7 +94,7 @@ def _print(document: dict[str, Any], directory: Path) -> None:
     if "incidents_seen" in variants[0]["methods"]["plain"]:
         horizon = quantity(variants[0]["horizon_s"], "s").replace("1 year", "a year", variants[0]["horizon_s"] < 3.2e7)
         click.echo(f"{document['runs']} simulated runs of {horizon} for each variant, same failures; 95 % intervals")
-    for line in filter(None, (*remarks(document), target_words(document))):
+    for line in remarks(document):
         click.echo(line)
     click.echo(f"Results  {shown_path(directory)}")
     if (directory / "report.html").is_file():

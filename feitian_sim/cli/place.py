@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -13,7 +14,8 @@ from feitian_sim.cli.output import number, print_json, print_table, quantity
 if TYPE_CHECKING:
     from feitian_sim.experiments.place import Placed
     from feitian_sim.pangu.survey.bursts import BurstRisk
-    from feitian_sim.pangu.survey.measures import Spread
+    from feitian_sim.pangu.survey.measures import Movement, Spread
+    from feitian_sim.pangu.survey.survey import Survey
 
 
 @click.command("place", short_help="Compare the layouts of placement policies, without simulating.")
@@ -29,9 +31,10 @@ def place_command(
 ) -> ExitCode:
     """Place the dataset of FILE by each policy (those of its sweep, or those given) and compare the layouts.
 
-    The table has balance, usable capacity, copysets and scatter width, expected losses when servers or racks fail, data
-    moved when the cluster grows, and cost. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a
-    number. The exit code is 4 when some policies could not place the dataset.
+    It names the cheapest and the safest policy. The table has usable capacity and cost with full disks; balance,
+    copysets and expected losses when servers or racks fail, at the fill of the dataset; and the data moved when the
+    cluster grows. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit
+    code is 4 when some policies could not place the dataset.
     """
     from feitian_sim.experiments.place import ineffective_axes, placed
     from feitian_sim.experiments.study import axes_of
@@ -62,47 +65,92 @@ def place_command(
 
 
 def _print(found: list[Placed]) -> None:
-    columns = ("", *(one.label for one in found))
-    print_table(columns, _rows(found), right=tuple(range(1, len(columns))))
-    for one in found:
-        for words in one.warnings:
-            click.echo(f"warning: {one.label}: {words}")
+    from feitian_sim.experiments.place import cheapest, deciding_burst, safest
+
+    by_label = {variant.label: variant.survey for variant in found}
+    failures = deciding_burst(found)
+    usd = {label: f"{survey.usd_per_usable_tb_year:.2f} USD" for label, survey in by_label.items()}
+    click.echo(_answer("Cost per usable TB and year, with full disks", cheapest(found), usd))
+    fill = " to ".join(dict.fromkeys(_percent(pick(s.fill_ratio for s in by_label.values())) for pick in (min, max)))
+    if failures is None:
+        click.echo(f"The disks are {fill} full. No burst size (pangu.survey.bursts) common to all variants loses data.")
+    else:
+        risks = {label: survey.burst_of(failures) for label, survey in by_label.items()}
+        chances = {label: _percent(risk.any_loss_ratio) for label, risk in risks.items() if risk is not None}
+        click.echo(_answer(f"P(any loss) when {failures} servers fail, at {fill} fill", safest(found, failures), chances))
+    click.echo()
+    columns = ("", *by_label)
+    print_table(columns, _rows(list(by_label.values()), failures), right=tuple(range(1, len(columns))))
+    labels: dict[str, list[str]] = {}
+    for variant in found:
+        for warning in variant.warnings:
+            labels.setdefault(warning, []).append(variant.label)
+    for warning, affected in labels.items():
+        click.echo(f"warning: {warning}" if len(affected) == len(found) else f"warning: {'; '.join(affected)}: {warning}")
 
 
-def _rows(found: list[Placed]) -> list[tuple[str, ...]]:
-    surveys = [one.survey for one in found]
+def _answer(question: str, best: list[str], values: dict[str, str]) -> str:
+    """A sentence that names a winner only if ``best`` has a single one."""
+    if len(values) == 1:
+        return f"{question}: {values[best[0]]}."
+    if len(best) == 1:
+        return f"{question}: lowest for {best[0]} ({values[best[0]]})."
+    span = " to ".join(dict.fromkeys((values[best[0]], values[best[-1]])))
+    tied = "no clear difference" if len(best) == len(values) else f"lowest for {', '.join(best)}, which tie"
+    return f"{question}: {tied} ({span})."
+
+
+def _rows(surveys: list[Survey], failures: int | None) -> list[tuple[str, ...]]:
     first = surveys[0]
-    rows: list[tuple[str, list[str]]] = [
-        ("chunks", [number(one.chunks) for one in surveys]),
-        ("full: servers, min p10 p50 p90 max", [_five(one.servers) for one in surveys]),
-        ("  standard deviation", [quantity(one.servers.sd, "ratio") for one in surveys]),
-        ("full: racks, min p50 max", [_three(one.racks) for one in surveys]),
-        ("full: power domains, min p50 max", [_three(one.power_domains) for one in surveys]),
-        ("usable when the fullest server is full", [quantity(one.usable_ratio, "ratio") for one in surveys]),
-        ("copysets in use", [number(one.copysets) for one in surveys]),
-        ("scatter width, mean (min to max)", [_width(one.scatter_width) for one in surveys]),
+
+    def row(name: str, cell: Callable[[Survey], str] = lambda _: "") -> tuple[str, ...]:
+        return (name, *map(cell, surveys))
+
+    def burst_row(name: str, size: int, cell: Callable[[BurstRisk], str]) -> tuple[str, ...]:
+        return row(name, lambda survey: "-" if (risk := survey.burst_of(size)) is None else cell(risk))
+
+    rows = [
+        row("with full disks (estimated)"),
+        row("  cost per usable TB and year, USD", _cost),
+        row("  usable TB", lambda survey: number(_short(survey.usable_tb))),
+        row("  usable share of raw capacity", lambda survey: _percent(survey.usable_ratio)),
+        row("  fill when a server is full", lambda survey: _percent(survey.max_fill_ratio)),
+        row("at the fill of the dataset", lambda survey: _percent(survey.fill_ratio)),
+        row("  chunks", lambda survey: number(survey.chunks)),
     ]
-    for place, risk in enumerate(first.bursts[:4]):
-        rows.append((f"{risk.failures} servers fail: P(any loss)", [_chance(one.bursts[place]) for one in surveys]))
-    rows += [
-        ("  expected lost chunks, first case", [number(_short(one.burst.expected_chunks)) for one in surveys]),
-        ("  lost chunks if there is any loss", [number(_short(one.burst.chunks_per_incident)) for one in surveys]),
-        ("chunks with all copies on different racks", [quantity(one.rack_apart_ratio, "ratio") for one in surveys]),
-        ("a rack is lost: P(any loss)", [quantity(one.rack_lost.any_loss_ratio, "ratio") for one in surveys]),
-        ("two racks: P(any loss)", [quantity(one.two_racks_lost.any_loss_ratio, "ratio") for one in surveys]),
-        (
-            f"moved when {first.grown.servers} servers are added (optimum)",
-            [f"{_percent(one.grown.moved_ratio)} ({_percent(one.grown.optimum_ratio)})" for one in surveys],
-        ),
-        (
-            f"moved when {-first.shrunk.servers} servers are removed (optimum)",
-            [f"{_percent(one.shrunk.moved_ratio)} ({_percent(one.shrunk.optimum_ratio)})" for one in surveys],
-        ),
-        ("spare racks, power domains", [f"{one.spare_racks}, {one.spare_power_domains}" for one in surveys]),
-        ("usable TB", [number(_short(one.usable_tb)) for one in surveys]),
-        ("USD per usable TB and year", [f"{one.usd_per_usable_tb_year:.2f}" for one in surveys]),
+    sizes = {risk.failures for risk in first.bursts[:4]} | ({failures} if failures else set())
+    for size in sorted(sizes):
+        rows.append(burst_row(f"  P(any loss), {size} {'server fails' if size == 1 else 'servers fail'}", size, _chance))
+        if size == failures:
+            rows += [
+                burst_row("    expected chunks lost", size, lambda risk: number(_short(risk.expected_chunks))),
+                burst_row("    chunks lost, if any", size, lambda risk: number(_short(risk.chunks_per_incident))),
+            ]
+    return [
+        *rows,
+        row("  P(any loss), one rack", lambda survey: _percent(survey.rack_lost.any_loss_ratio)),
+        row("  P(any loss), two racks", lambda survey: _percent(survey.two_racks_lost.any_loss_ratio)),
+        row("  copysets", lambda survey: number(survey.copysets)),
+        row("  scatter width, mean (min to max)", lambda survey: _width(survey.scatter_width)),
+        row("  fill of servers, min p10 p50 p90 max", lambda survey: _five(survey.servers)),
+        row("    standard deviation", lambda survey: _percent(survey.servers.sd)),
+        row("  fill of racks, min p50 max", lambda survey: _three(survey.racks)),
+        row("  fill of power domains, min p50 max", lambda survey: _three(survey.power_domains)),
+        row("at any fill"),
+        row("  chunks or stripes on distinct racks", lambda survey: quantity(survey.rack_apart_ratio, "ratio")),
+        row(f"  moved if {first.grown.servers} servers join (optimum)", lambda survey: _moved(survey.grown)),
+        row(f"  moved if {-first.shrunk.servers} servers leave (optimum)", lambda survey: _moved(survey.shrunk)),
+        row("  spare racks, power domains", lambda survey: f"{survey.spare_racks}, {survey.spare_power_domains}"),
     ]
-    return [(name, *values) for name, values in rows]
+
+
+def _cost(survey: Survey) -> str:
+    usd = survey.usd_per_usable_tb_year
+    return f"{usd:.2f} ± {usd * survey.capacity_margin_ratio:.2f}"
+
+
+def _moved(movement: Movement) -> str:
+    return f"{_percent(movement.moved_ratio)} ({_percent(movement.optimum_ratio)})"
 
 
 def _five(spread: Spread) -> str:
@@ -120,7 +168,7 @@ def _width(width: tuple[float, int, int]) -> str:
 
 def _chance(risk: BurstRisk) -> str:
     if risk.counted:
-        return quantity(_short(risk.any_loss_ratio), "ratio")
+        return _percent(risk.any_loss_ratio)
     return f"{_percent(risk.any_loss_ratio)} ({_percent(risk.low)} to {_percent(risk.high)})"
 
 

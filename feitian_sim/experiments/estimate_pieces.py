@@ -120,7 +120,7 @@ def dataset_of(pangu: Any) -> tuple[int, float, int]:
         return 0, pangu.replicas, pangu.chunk_size
     # The last chunk of each file is half full on average.
     files = pangu.dataset.bytes / max(pangu.dataset.file_size.expected(), 1)
-    return round(pangu.dataset.bytes / pangu.chunk_size + files / 2), 1 / pangu.scheme.usable_ratio, pangu.chunk_size
+    return round(pangu.dataset.bytes / pangu.chunk_size + files / 2), 1 / pangu.scheme.data_share_ratio, pangu.chunk_size
 
 
 def _operations(load: Any, loaded: Loaded, duration_s: float, chunk_bytes: int) -> tuple[float, float]:

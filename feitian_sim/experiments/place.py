@@ -6,10 +6,12 @@ is the one that a run would begin with.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import math
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from feitian_sim.experiments.statistics import lowest
 from feitian_sim.experiments.study import Axes, Point, points_of
 from feitian_sim.hardware import DataCenter
 from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
@@ -17,6 +19,7 @@ from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.config import PanguConfig, SurveyConfig
 from feitian_sim.pangu.placement import placement_from
 from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
@@ -138,7 +141,37 @@ def warnings_of(found: Survey) -> tuple[str, ...]:
         words.append("one spare rack: after the loss of a rack no other may fail before the first is back")
     if found.rack_lost.any_loss_ratio > 0:
         words.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
+    if warning := low_fill_warning(found.fill_ratio, "loss probabilities, copysets, scatter width and imbalance"):
+        words.append(warning)
     return tuple(words)
+
+
+def cheapest(found: Sequence[Placed]) -> list[str]:
+    """The variants that no other is certainly cheaper than, the cheapest first."""
+    intervals = {}
+    for variant in found:
+        usd, margin = variant.survey.usd_per_usable_tb_year, variant.survey.capacity_margin_ratio
+        intervals[variant.label] = usd, usd * (1 - margin), usd * (1 + margin)
+    return lowest(intervals)
+
+
+def deciding_burst(found: Sequence[Placed]) -> int | None:
+    """The first burst size (servers) that all variants have and that can destroy data in any; None if there is none."""
+    risks = [{risk.failures: risk.any_loss_ratio for risk in variant.survey.bursts} for variant in found]
+    shared = (failures for failures in risks[0] if all(failures in by_size for by_size in risks))
+    return next((failures for failures in shared if any(by_size[failures] for by_size in risks)), None)
+
+
+def safest(found: Sequence[Placed], failures: int) -> list[str]:
+    """The variants that no other is certainly safer than in a burst of this size, the safest first."""
+    intervals = {}
+    for variant in found:
+        risk = variant.survey.burst_of(failures)
+        assert risk is not None
+        # Another seed gives another number of copysets: by two standard deviations of a Poisson count at most.
+        margin = 2 / math.sqrt(variant.survey.copysets)
+        intervals[variant.label] = risk.any_loss_ratio, risk.low * (1 - margin), risk.high * (1 + margin)
+    return lowest(intervals)
 
 
 def _own_label(loaded: Loaded) -> str:

@@ -80,3 +80,9 @@ def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[floa
 
     found = binomtest(hits, trials).proportion_ci(confidence, method="wilson")
     return float(found.low), float(found.high)
+
+
+def lowest(intervals: Mapping[str, tuple[float, float, float]]) -> list[str]:
+    """The labels whose interval does not lie wholly above another, by value. Each entry is (value, low, high)."""
+    edge = min(high for _, _, high in intervals.values())
+    return sorted((label for label, (_, low, _) in intervals.items() if low <= edge), key=lambda key: intervals[key][0])

@@ -151,6 +151,7 @@ class LayoutSurveyed(Fact):
     used_sd: float
     used_mean: float
     used_max: float
+    max_fill: float
     usable: float
     copysets: int
     scatter_width: float

@@ -11,7 +11,7 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import MaxNLocator
 
-from feitian_sim.experiments.durability.words import METHODS, cell_words, remarks, samples_words, table_rows, target_words
+from feitian_sim.experiments.durability.words import METHODS, answer_lines, cell_words, remarks, samples_words, table_rows
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
@@ -94,7 +94,7 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
         )  # fmt: skip
         sheet.mark(one["label"], drawn.lines[0])
     panel.axes.set_xlabel(
-        "USD per usable TB and year" if across == _USD else f"repair traffic in a year ({x_scale.unit})"
+        "USD per usable TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
     )
     panel.axes.locator_params(axis="x", nbins=5)
     if up == _ANY:
@@ -181,7 +181,7 @@ def page(folder: Path, drawn: Sequence[Drawing]) -> str:
         document=document,
         rows=table_rows(document),
         remarks=remarks(document),
-        target=target_words(document),
+        answer=answer_lines(document),
         of_losses=of_losses,
         checks=checks,
         figures=[shown_figure(one) for one in drawn],

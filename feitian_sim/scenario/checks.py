@@ -17,6 +17,7 @@ from feitian_sim.kernel.metric import Metric, kind_of
 from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario.alarm_checks import ALARM_CHECKS
 from feitian_sim.scenario.application_checks import (
     applications_are_possible,
@@ -190,6 +191,18 @@ def added_kind_exists(draft: Draft) -> Iterator[Problem]:
     if asked not in kinds:
         known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
         yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {asked!r}: {known}")
+
+
+def surveyed_disks_are_filled(draft: Draft) -> Iterator[Problem]:
+    """The risks that ``pangu.survey`` reports are not those of a nearly empty cluster. A validation sets its own size."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or pangu.survey is None or pangu.dataset is None or draft.scenario.validation is not None:
+        return
+    if not draft.sound(("pangu",), ("cluster",)) or not cluster.capacity_bytes:
+        return
+    fill_ratio = pangu.dataset.bytes / pangu.scheme.data_share_ratio / cluster.capacity_bytes
+    if warning := low_fill_warning(fill_ratio, "loss probabilities, copysets, imbalance and repair times"):
+        yield draft.problem(("pangu", "survey"), warning)
 
 
 def dataset_fits(draft: Draft) -> Iterator[Problem]:
@@ -551,6 +564,7 @@ WARNINGS: tuple[Check, ...] = (
     loads_start_in_time,
     ramps_end_in_time,
     racks_are_to_spare,
+    surveyed_disks_are_filled,
     drains_can_end,
     masters_leave_room,
     groups_have_room,

@@ -32,3 +32,7 @@ expect:
 
 sweep:
   pangu.placement: [rack-spread, random, hdfs, copyset]
+
+expected_warnings:
+  # The dataset is small so that every repair can be simulated.
+  - the disks are less than

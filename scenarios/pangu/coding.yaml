@@ -46,3 +46,5 @@ sweep:
 expected_warnings:
   # The baseline has replicas.
   - pangu.coding.delay has no effect without an erasure code
+  # The dataset is small so that every repair can be simulated.
+  - the disks are less than

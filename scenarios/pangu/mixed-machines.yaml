@@ -33,3 +33,7 @@ expect:
 
 sweep:
   pangu.placement: [rack-spread, random, pangu, crush]
+
+expected_warnings:
+  # The dataset is small so that every repair can be simulated.
+  - the disks are less than

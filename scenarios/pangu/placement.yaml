@@ -5,7 +5,8 @@ description: >-
   The default comparison: `feitian compare scenarios/pangu/placement.yaml`. Every policy meets the same load, the same
   rack that loses power for good and the same machines that do not come back. What a burst of 1 % of the machines would
   take is counted from the layout (pangu.survey), since it is too rare to be simulated. A rule of rack-distinct
-  replicas helps against the rack and not against the burst: a planner needs both.
+  replicas helps against the rack and not against the burst: a planner needs both. The cost is for full disks. The
+  risks and times are for this small dataset; `feitian place` with `--set pangu.dataset.bytes=500TB` shows how risks grow.
 seed: 42
 runs: 10
 duration: 20m
@@ -37,3 +38,7 @@ expect:
 
 sweep:
   pangu.placement: [rack-spread, random, hdfs, pangu, copyset]
+
+expected_warnings:
+  # The dataset is small so that every repair can be simulated.
+  - the disks are less than

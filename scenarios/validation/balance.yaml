@@ -30,11 +30,11 @@ validation:
       published: 0.027948%
       tolerance: 6.7%
       source: sqrt(c(1-1/N)) chunks with c = 10,000, of 64 MiB on 24 TB
-    - quantity: random, mean over the fullest
-      metric: pangu.usable_ratio
-      published: 96.979%
+    - quantity: random, the fullest server
+      metric: pangu.layout_max_ratio
+      published: 2.88330%
       tolerance: 0.7%
-      source: 1/(1+sqrt(2 ln N/c)), corrected for extreme values, 1/1.031149
+      source: the mean times 1+sqrt(2 ln N/c), corrected for extreme values, 1.031149
     - quantity: two-choices, the fullest server
       metric: pangu.layout_max_ratio
       given: {pangu.placement: two-choices}

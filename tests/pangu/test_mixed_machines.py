@@ -45,7 +45,9 @@ def test_use_is_the_share_of_a_machines_own_capacity(placement: str, tmp_path: P
     assert metrics["hardware.disk_use_ratio[old].mean"] == pytest.approx(0.15)
     assert metrics["hardware.disk_use_ratio[new].mean"] == pytest.approx(0.05)
     assert metrics["hardware.disk_use_ratio.mean"] == pytest.approx((0.15 + 0.15 + 0.05) / 3)
-    assert metrics["pangu.usable_ratio"] == pytest.approx(0.09 / 0.15)
+    assert metrics["pangu.fill_ratio"] == pytest.approx(0.09)
+    assert metrics["pangu.max_fill_ratio"] == pytest.approx(0.09 / 0.15)
+    assert metrics["pangu.usable_ratio"] == pytest.approx(4 / 20)
     assert done.ok
     installed, used = done.table("hardware.machine_installed"), done.table("hardware.machine_use")
     assert installed["machine_kind"].tolist() == ["old", "old", "new"]

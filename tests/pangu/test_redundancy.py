@@ -53,7 +53,7 @@ def test_lrc_has_the_published_properties() -> None:
         assert scheme.fewest_fatal == 4
         assert round(1 - scheme.fatal_sets(4) / comb(scheme.width, 4), 2) == 0.86
         assert len(scheme.reads(0, 0) or ()) == local
-    assert redundancy_from("lrc-12-2-2").usable_ratio == 0.75
+    assert redundancy_from("lrc-12-2-2").data_share_ratio == 0.75
 
 
 @pytest.mark.parametrize(

@@ -35,6 +35,7 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, judged, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
 from feitian_sim.pangu.redundancy import LocalReconstruction
+from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.batched import BatchedRuns, Outcome
 from feitian_sim.scenario.batched_limits import check_memory
@@ -52,8 +53,6 @@ _PROBES_NS = (YEAR // 12, YEAR)
 _NOTABLE = 0.01
 #: With fewer spare servers than this, a note says that operations may change their number.
 _FEW_SPARES = 8
-#: The share by which chance may fill a server more than the mean before a note says so.
-_UNEVEN = 0.1
 #: Group tables in memory at once: the first, the last, and that of a run.
 _TABLES = 3
 
@@ -90,7 +89,10 @@ class Assessment:
         tell("placing the data")
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES)
         #: What a reader must know of how the scenario was taken.
-        self.notes = [*changes, *self.runs.left_out, *(one.message for one in loaded.warnings), *self._uneven()]
+        self.notes = [*changes, *self.runs.left_out]
+        self.notes += [problem.message for problem in loaded.warnings if problem.key != "pangu.survey"]
+        if warning := low_fill_warning(self.fill_ratio, "nines, losses, repair times and traffic"):
+            self.notes.append(warning)
         self.table = self._table(self.runs.layout.disks)
         disk_bytes = [disk.capacity_bytes for machine in self.runs.datacenter.machines for disk in machine.disks]
         server_of = self.runs.layout.server_of.astype(np.int64)
@@ -103,20 +105,11 @@ class Assessment:
                 "horizon, whatever the operations add or remove"
             )
 
-    def _uneven(self) -> list[str]:
-        """The note for a dataset so small that chance fills one server much more than the others."""
+    @property
+    def fill_ratio(self) -> float:
+        """Stored bytes over the raw capacity of the servers at the start."""
         layout = self.runs.layout
-        used = layout.table.by_server(layout.table.arrays.used_bytes)[layout.view.alive]
-        capacity = layout.view.capacity_bytes[layout.view.alive]
-        pieces = int(layout.held.sum()) / len(used)
-        above = float((used / np.maximum(capacity, 1)).max() * capacity.sum() / used.sum()) - 1
-        # The largest of n Poisson counts lies about sqrt(2 ln n) standard deviations above their mean.
-        if min(above, math.sqrt(2 * steady.log(len(used)) / pieces)) <= _UNEVEN:
-            return []
-        return [
-            f"usable share and cost follow the fullest server, which has {above:.0%} more than the mean. With "
-            f"{pieces:,.0f} pieces on a server much of that is chance: give pangu.dataset its real size to compare costs"
-        ]
+        return int(layout.used_bytes.sum()) / int(layout.view.capacity_bytes[layout.view.alive].sum())
 
     def _table(self, disks: npt.NDArray[np.integer]) -> PieceTable:
         layout = self.runs.layout

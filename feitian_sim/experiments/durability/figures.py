@@ -7,18 +7,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-import numpy as np
-
 from feitian_sim.experiments.statistics import interval, mean
-from feitian_sim.kernel import SECOND, YEAR
+from feitian_sim.kernel import SECOND, YEAR, Simulation
 from feitian_sim.pangu.durability.estimates import Amount, Losses
-from feitian_sim.pangu.survey.measures import usd_per_year
+from feitian_sim.pangu.survey.capacity import full_capacity
+from feitian_sim.pangu.survey.measures import usable_tb, usd_per_year
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.durability.assessment import Assessment
 
 YEAR_S = YEAR / SECOND
-_TB = 10**12
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,19 +55,26 @@ OF_RUNS = (
         "Simulated time in a year in which any data could not be read although it was not lost.",
     ),
     Figure(
-        "durability.recovery_s", "repair of a piece", "s",
+        "durability.recovery_s", "repair after detection", "s",
         "Simulated time from the moment at which the master knows of a missing piece until it is restored, on average.",
     ),
-    Figure("durability.repair_bytes", "repair traffic in a year", "bytes", "Bytes that simulated repairs read."),
+    Figure("durability.repair_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
     Figure("durability.cross_rack_bytes", "  between racks", "bytes", "Bytes that repairs send between racks."),
     Figure(
-        "durability.usable_ratio", "usable share", "ratio",
-        "Share of the raw capacity that holds users' data when the fullest server is full, at this layout's proportions.",
+        "durability.fill_ratio", "disk fill", "ratio",
+        "Stored bytes, with all replicas or parities, over raw capacity at the start. Losses, repair times and traffic "
+        "hold for this fill only; pangu.dataset.bytes sets it.",
+    ),
+    Figure(
+        "durability.usable_ratio", "usable share of raw capacity", "ratio",
+        "User data over raw capacity when the first server is full, as pangu.usable_ratio. Estimated for full disks, "
+        "whatever the size of the dataset.",
     ),
     Figure(
         "durability.usd_per_tb_year", "USD per usable TB and year", "",
-        "Price of the cluster in a year over its usable terabytes. By cluster.costs: machines and disks over their life, "
-        "power at half load, and the repair traffic of the full cluster at moved_tb_usd.",
+        "Price of the cluster in a year over its usable terabytes, with full disks. By cluster.costs: machines and disks "
+        "over their life, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to the full "
+        "cluster, if moved_tb_usd is set.",
     ),
 )  # fmt: skip
 FIGURES = (*OF_LOSSES, *OF_RUNS)
@@ -78,16 +83,20 @@ FIGURES = (*OF_LOSSES, *OF_RUNS)
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Amount]:
     """The figures of :data:`OF_LOSSES` by name. Where no loss is possible, nines and MTTDL are infinite."""
     years = horizon_s / YEAR_S
-    lost = losses.size_bytes * (1 / years)
+    lost = _capped(losses.size_bytes * (1 / years), data_bytes)
     inverse = falling(losses.incidents, lambda count: 1 / count)
     amounts = (
         falling(lost, lambda size: max(0.0, -math.log10(size / data_bytes))),
         any_loss(losses.hazard * (1 / years)),
         lost,
-        losses.size_bytes * inverse if losses.incidents.low else Amount.exact(0.0),
+        _capped(losses.size_bytes * inverse, data_bytes) if losses.incidents.low else Amount.exact(0.0),
         inverse * horizon_s,
     )
     return {figure.name: amount for figure, amount in zip(OF_LOSSES, amounts, strict=True)}
+
+
+def _capped(amount: Amount, limit: float) -> Amount:
+    return Amount(min(amount.value, limit), min(amount.low, limit), min(amount.high, limit), amount.effective)
 
 
 def any_loss(hazard: Amount) -> Amount:
@@ -105,11 +114,10 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
     """The figures of :data:`OF_RUNS` by name; without those of runs where nothing was simulated."""
     layout, cluster, outcomes = assessment.runs.layout, assessment.scenario.cluster, assessment.outcomes
     per_year = YEAR_S / assessment.horizon_s
-    used = np.bincount(layout.server_of, weights=layout.used_bytes, minlength=layout.view.count)
-    fullest = float((used / np.maximum(layout.view.capacity_bytes, 1)).max())
-    # Machines that an operation adds later are paid for, so their room counts as well.
-    usable_ratio = layout.data_bytes / fullest / int(layout.view.capacity_bytes[layout.view.alive].sum())
-    usd = Amount.exact(usd_per_year(cluster) / (usable_ratio * cluster.capacity_bytes / _TB))
+    sim, stored = Simulation(assessment.scenario.seed), int(layout.used_bytes.sum()) / layout.data_bytes
+    full = full_capacity(sim, layout.view, layout.policy, layout.scheme.width, layout.lengths, stored)
+    usable = _capped(Amount.exact(full.usable_ratio).widened(full.margin_ratio), 1 / stored)
+    usd = falling(usable, lambda ratio: usd_per_year(cluster) / usable_tb(cluster, ratio))
     found = {}
     if outcomes:
         read = _over_runs([one.read_bytes * per_year for one in outcomes])
@@ -122,7 +130,8 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
             found["durability.recovery_s"] = _over_runs([one.recovery_mean_s for one in outcomes if one.repaired_pieces])
         if cluster.costs.moved_tb_usd:
             usd += read * (cluster.costs.moved_tb_usd / layout.data_bytes)
-    return {**found, "durability.usable_ratio": Amount.exact(usable_ratio), "durability.usd_per_tb_year": usd}
+    fill = Amount.exact(assessment.fill_ratio)
+    return {**found, "durability.fill_ratio": fill, "durability.usable_ratio": usable, "durability.usd_per_tb_year": usd}
 
 
 def _over_runs(values: Sequence[float]) -> Amount:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import math
+from collections.abc import Mapping, Sequence
 from typing import Any
 
 from feitian_sim.experiments.durability.figures import YEAR_S
+from feitian_sim.experiments.statistics import lowest
 from feitian_sim.pangu.durability.verdict import NAMES
 
 Part = Mapping[str, Any]
 #: The methods by their names in a document.
 METHODS: Mapping[str, str] = {str(method): words for method, words in NAMES.items()}
+_NINES, _USD, _FILL = "durability.nines", "durability.usd_per_tb_year", "durability.fill_ratio"
 _UNITS = {
     "bytes": ((1e15, "PB"), (1e12, "TB"), (1e9, "GB"), (1e6, "MB"), (1e3, "kB"), (1.0, "B")),
     "s": ((YEAR_S, "years"), (86400.0, "d"), (3600.0, "h"), (60.0, "min"), (1.0, "s")),
@@ -48,7 +51,7 @@ def cell_words(metric: Part, figures: Part, left_out: str = "") -> str:
 
 def _unit(metric: Part, value: float) -> tuple[float, str]:
     if metric["unit"] == "ratio":
-        return (0.01, " %") if value >= 1e-4 else (1.0, "")
+        return 0.01, " %"
     units = _UNITS.get(metric["unit"])
     if units is None:
         return 1.0, ""
@@ -119,6 +122,58 @@ def remarks(document: Part) -> list[str]:
     return lines + [
         words if len(labels) == everywhere else f"{'; '.join(labels)}: {words}" for words, labels in said.items()
     ]
+
+
+def answer_lines(document: Part) -> list[str]:
+    """The answer in sentences: who reaches the target, the most durable and the cheapest variant, and the fill.
+
+    A variant is named alone only if its interval excludes a tie. Results that are refused or only bounds never win.
+    """
+    variants = document["variants"]
+    metrics = {metric["name"]: metric for metric in document["metrics"]}
+    by_label = {variant["label"]: variant for variant in variants}
+
+    def cell(name: str, label: str) -> str:
+        return cell_words(metrics[name], by_label[label]["figures"], by_label[label]["left_out"])
+
+    def nines(label: str) -> str:
+        text = cell(_NINES, label)
+        return {"no loss": "no loss is possible", "?": "unknown"}.get(text, f"{text} nines")
+
+    lines = [target_words(document)]
+    if len(variants) == 1:
+        (label,) = by_label
+        durability = nines(label) if variants[0]["method"] else "no method gives an answer"
+        lines.append(f"Durability: {durability}, at {cell(_USD, label)} USD per usable TB and year")
+    else:
+        certain = [variant for variant in variants if variant["method"] and not variant["left_out"]]
+        if certain:
+            best = _best(certain, _NINES, higher=True)
+            scope = "" if len(certain) == len(variants) else " of the variants with a full answer"
+            lines.append(f"Most durable{scope}: {_winners(best, nines(best[0]))}")
+        else:
+            lines.append("The variants cannot be ranked by durability: each result is refused or only a bound")
+        best = _best(variants, _USD, higher=False)
+        lines.append(f"Cheapest with full disks: {_winners(best, f'{cell(_USD, best[0])} USD per usable TB and year')}")
+    fills = [variant["figures"][_FILL]["value"] for variant in variants if _FILL in variant["figures"]]
+    if fills:
+        span = " to ".join(dict.fromkeys(_short(100 * fill) for fill in (min(fills), max(fills))))
+        lines.append(f"Losses and repair times are for disks that are {span} % full")
+    return [f"{line}." for line in lines if line]
+
+
+def _best(variants: Sequence[Part], name: str, *, higher: bool) -> list[str]:
+    intervals = {}
+    for variant in variants:
+        cell = variant["figures"][name]
+        value, low, high = (math.inf if end is None else end for end in (cell["value"], *cell["interval"]))
+        intervals[variant["label"]] = (-value, -high, -low) if higher else (value, low, high)
+    return lowest(intervals)
+
+
+def _winners(labels: Sequence[str], value: str) -> str:
+    tied = f"; tied with {'; '.join(labels[1:])}" if len(labels) > 1 else ""
+    return f"{labels[0]}, {value}{tied}"
 
 
 def target_words(document: Part) -> str:

@@ -55,7 +55,7 @@ class Redundancy(ABC):
         return self.data_count > 1
 
     @property
-    def usable_ratio(self) -> float:
+    def data_share_ratio(self) -> float:
         """The share of the stored bytes that are data, in full groups."""
         return self.data_count / self.width
 

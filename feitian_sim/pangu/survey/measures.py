@@ -1,8 +1,6 @@
 """Measures of a layout: balance, loss of failure domains, movement when the cluster changes, and costs.
 
-*Balance*: how evenly data lies over servers, racks and power domains, and how full the cluster may become. A cluster is
-as full as its fullest server: with the same placement it takes data until that one has no room, and what the others
-have left then is stranded.
+*Balance*: how evenly the dataset lies over servers, racks and power domains. For full disks see :mod:`.capacity`.
 
 *Failure domains*: what is lost when a rack or a power domain, or two of them, fail for good, and how many are spare.
 
@@ -56,14 +54,9 @@ def spread_over(layout: Layout, domain: npt.NDArray[np.int32]) -> Spread:
     return _spread(used / capacity)
 
 
-def usable_ratio(layout: Layout) -> float:
-    """Share of the raw capacity that holds data when the fullest server is full, at this layout's proportions."""
-    spread = spread_over_servers(layout)
-    if spread.maximum == 0:
-        return 1.0
-    servers = layout.servers
-    mean = float(layout.used_bytes[servers].sum() / layout.view.capacity_bytes[servers].sum())
-    return mean / spread.maximum
+def fill_ratio(layout: Layout) -> float:
+    """Stored bytes, with all replicas or parities, over the raw capacity of the servers."""
+    return int(layout.used_bytes.sum()) / int(layout.view.capacity_bytes[layout.servers].sum())
 
 
 def _spread(ratios: npt.NDArray[np.float64]) -> Spread:
@@ -162,9 +155,9 @@ _TB = 10**12
 _HOURS_PER_YEAR = 8766
 
 
-def usable_tb(cluster: ClusterConfig, usable_ratio: float, replicas: float) -> float:
-    """The terabytes of users' data that the cluster can hold; ``replicas``: bytes stored for each byte of data."""
-    return cluster.capacity_bytes / _TB * usable_ratio / replicas
+def usable_tb(cluster: ClusterConfig, usable_ratio: float) -> float:
+    """The terabytes of user data that the cluster can hold. Machines that an operation adds later count."""
+    return cluster.capacity_bytes / _TB * usable_ratio
 
 
 def half_load_watts(machine: MachineConfig) -> float:

@@ -2,15 +2,23 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from functools import partial
 
 from feitian_sim.hardware.metrics import energy_kwh, in_service_ratio
 from feitian_sim.kernel import SECOND, YEAR
-from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio
+from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, ratio
+from feitian_sim.pangu.facts import ServerDead
+from feitian_sim.pangu.move_facts import ServerDrained
 
 _NEEDS = ("pangu.survey", "pangu.dataset")
 _LAYOUT, _BURST = "pangu.layout_surveyed", "pangu.burst_surveyed"
 _COUNTED = "Counted from the layout of the dataset before anything happens (pangu.survey): "
+_AT_THIS_FILL = " It depends on the size of the dataset (pangu.dataset.bytes), and does not hold for fuller disks."
+_FOR_FULL_DISKS = (
+    " Estimated for full disks, whatever the size of the dataset: the policy fills the cluster with large pieces, and "
+    "their sampling noise is scaled to real chunks. `feitian place` shows the uncertainty. Needs pangu.survey."
+)
 _OF_THE_FIRST_BURST = " The burst is the first of pangu.survey.bursts, by default 1 % of all servers."
 
 
@@ -34,102 +42,194 @@ def _moved_usd(tables: Tables) -> Measured:
     price = _first(_LAYOUT, "moved_tb_usd", tables)
     if price is None:
         return None
-    return price * sum(tables.total(kind, "size_bytes") for kind in ("pangu.repair", "pangu.move")) / 1e12
+    kinds = ("pangu.repair", "pangu.move")
+    usd = price * sum(tables.total(kind, "size_bytes") for kind in kinds) / 1e12
+    is_unfinished = tables.count("run.unfinished", ends_as=(*kinds, ServerDead.kind, ServerDrained.kind)) > 0
+    return AtLeast(usd) if price and is_unfinished else usd
 
 
-def _metric(id: str, unit: str, definition: str, column: str) -> Metric:
-    return Metric(id, unit, _COUNTED + definition, partial(_first, _LAYOUT, column), needs=_NEEDS)
+def _fill(tables: Tables) -> Measured:
+    return tables.last("pangu.balance", "mean") or None
 
+
+def _of_layout(column: str) -> Callable[[Tables], Measured]:
+    return partial(_first, _LAYOUT, column)
+
+
+_surveyed = partial(Metric, needs=_NEEDS)
 
 METRICS: tuple[Metric, ...] = (
-    _metric("pangu.layout_sd_ratio", "ratio", "standard deviation of disk use over servers.", "used_sd"),
-    _metric("pangu.layout_max_ratio", "ratio", "disk use of the fullest server.", "used_max"),
-    _metric(
-        "pangu.usable_ratio",
-        "ratio",
-        "share of the raw capacity that holds data when the fullest server is full, at this layout's proportions.",
-        "usable",
-    ),
-    _metric(
-        "pangu.copysets_count",
-        "",
-        "distinct sets of servers that hold all copies of some chunk, or all pieces of some stripe.",
-        "copysets",
-    ),
-    _metric(
-        "pangu.scatter_width_count",
-        "",
-        "number of other servers with which a server shares chunks, mean over servers.",
-        "scatter_width",
-    ),
     Metric(
+        "pangu.fill_ratio",
+        "ratio",
+        "Stored bytes, with all replicas or parities, over the raw capacity of the chunk servers that are in service at "
+        "the end of the run (pangu.balance). Repair times and loss probabilities hold for this fill only.",
+        _fill,
+        label="disk fill",
+        category="share",
+        headline=True,
+    ),
+    _surveyed(
         "pangu.burst_loss_ratio",
         "ratio",
         _COUNTED + "the probability that any chunk is lost when a burst of servers fails for good at one time, each set "
         "of servers equally likely; from Bonferroni's bounds where these are close, otherwise estimated from random "
-        "bursts (columns low and high of pangu.burst_surveyed)." + _OF_THE_FIRST_BURST,
+        "bursts (columns low and high of pangu.burst_surveyed)." + _OF_THE_FIRST_BURST + _AT_THIS_FILL,
         partial(_first, _BURST, "any_loss"),
-        needs=_NEEDS,
+        label="P(any loss) in a burst",
+        category="share",
+        better="lower",
+        headline=True,
     ),
-    Metric(
+    _surveyed(
         "pangu.burst_lost_chunks",
         "",
-        _COUNTED
-        + "expected number of chunks lost in a burst: chunks times C(F,R)/C(N,R), or under a code times the chance "
-        "that a chunk is hit and cannot be rebuilt; the same for every placement." + _OF_THE_FIRST_BURST,
+        _COUNTED + "expected number of chunks lost in a burst: chunks times C(F,R)/C(N,R), or under a code times the "
+        "chance that a chunk is hit and cannot be rebuilt; the same for every placement."
+        + _OF_THE_FIRST_BURST
+        + _AT_THIS_FILL,
         partial(_first, _BURST, "expected_chunks"),
-        needs=_NEEDS,
+        label="expected chunks lost in a burst",
+        category="level",
+        better="lower",
     ),
-    Metric(
+    _surveyed(
         "pangu.burst_incident_chunks",
         "",
         _COUNTED + "expected number of lost chunks given that any is lost in the burst: pangu.burst_lost_chunks over "
-        "pangu.burst_loss_ratio." + _OF_THE_FIRST_BURST,
+        "pangu.burst_loss_ratio. Neither direction is better: a placement that loses data more often loses less each "
+        "time." + _OF_THE_FIRST_BURST + _AT_THIS_FILL,
         _chunks_per_incident,
-        needs=_NEEDS,
+        label="chunks lost in a burst, if any",
+        category="level",
+        headline=True,
     ),
-    _metric("pangu.rack_loss_ratio", "ratio", "share of racks whose permanent loss destroys any chunk.", "rack_loss"),
-    _metric(
+    _surveyed(
+        "pangu.rack_loss_ratio",
+        "ratio",
+        _COUNTED + "share of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
+        _of_layout("rack_loss"),
+        label="P(any loss), one rack",
+        category="share",
+        better="lower",
+    ),
+    _surveyed(
         "pangu.two_rack_loss_ratio",
         "ratio",
-        "share of pairs of racks whose permanent loss destroys any chunk.",
-        "two_rack_loss",
+        _COUNTED + "share of pairs of racks whose permanent loss destroys any chunk." + _AT_THIS_FILL,
+        _of_layout("two_rack_loss"),
+        label="P(any loss), two racks",
+        category="share",
+        better="lower",
+        headline=True,
     ),
-    _metric(
-        "pangu.spare_racks_count",
-        "",
-        "racks with disks beyond the number of replicas, or of pieces of a stripe.",
-        "spare_racks",
-    ),
-    _metric(
-        "pangu.growth_moved_ratio",
+    _surveyed(
+        "pangu.usable_ratio",
         "ratio",
-        "share of all replicas that the placement's own rule moves when pangu.survey.racks_added racks are added, each "
-        "like the first, or of pangu.survey.kind_added; 0 for a policy that remembers where chunks are.",
-        "grown",
+        "User data over raw capacity when the first server is full: at most a third with three replicas."
+        + _FOR_FULL_DISKS,
+        _of_layout("usable"),
+        label="usable share of raw capacity",
+        category="share",
+        better="higher",
+        headline=True,
     ),
-    _metric(
+    _surveyed(
+        "pangu.max_fill_ratio",
+        "ratio",
+        "Stored bytes, with all replicas or parities, over raw capacity when the first server is full. Imbalance "
+        "strands the rest." + _FOR_FULL_DISKS,
+        _of_layout("max_fill"),
+        label="fill when a server is full",
+        category="share",
+        better="higher",
+    ),
+    _surveyed(
         "pangu.usd_per_tb_year",
         "USD",
-        "price of the cluster in a year (cluster.costs: machines and disks over their life, power at half load) over the "
-        "terabytes of users' data that it holds when its fullest server is full.",
-        "usd_per_tb_year",
+        "Price of the cluster in a year (cluster.costs: machines and disks over their life, power at half load) over its "
+        "usable terabytes (pangu.usable_ratio)." + _FOR_FULL_DISKS,
+        _of_layout("usd_per_tb_year"),
+        label="cost per usable TB and year",
+        category="level",
+        better="lower",
+        headline=True,
     ),
-    Metric(
+    _surveyed(
         "pangu.kwh_per_tb_year",
         "kWh",
-        "Energy that the cluster would use in a year at the mean power of this run (hardware.energy_kwh), over the "
-        "terabytes of users' data that it holds when its fullest server is full; where pangu.survey is set. Machines "
-        "that operations add or remove count, in both, for the time in which they were on.",
+        "Energy that the cluster would use in a year at the mean power of this run (hardware.energy_kwh), over its "
+        "usable terabytes (pangu.usable_ratio). An extrapolation: it holds if the load of this run is typical of the "
+        "year. Machines that operations add or remove count, in both, for the time in which they were on.",
         _kwh_per_tb_year,
-        needs=_NEEDS,
+        label="energy per usable TB and year",
+        category="level",
+        better="lower",
     ),
-    Metric(
+    _surveyed(
+        "pangu.layout_sd_ratio",
+        "ratio",
+        _COUNTED + "standard deviation of the fill over servers." + _AT_THIS_FILL,
+        _of_layout("used_sd"),
+        label="spread of the initial fill",
+        category="share",
+        better="lower",
+    ),
+    _surveyed(
+        "pangu.layout_max_ratio",
+        "ratio",
+        _COUNTED + "fill of the fullest server." + _AT_THIS_FILL,
+        _of_layout("used_max"),
+        label="initial fill of fullest server",
+        category="share",
+        better="lower",
+    ),
+    _surveyed(
+        "pangu.copysets_count",
+        "",
+        _COUNTED
+        + "distinct sets of servers that hold all copies of some chunk, or all pieces of some stripe."
+        + _AT_THIS_FILL,
+        _of_layout("copysets"),
+        label="copysets",
+        category="level",
+    ),
+    _surveyed(
+        "pangu.scatter_width_count",
+        "",
+        _COUNTED + "number of other servers with which a server shares chunks, mean over servers." + _AT_THIS_FILL,
+        _of_layout("scatter_width"),
+        label="scatter width",
+        category="level",
+    ),
+    _surveyed(
+        "pangu.spare_racks_count",
+        "",
+        _COUNTED + "racks with disks beyond the number of replicas, or of pieces of a stripe.",
+        _of_layout("spare_racks"),
+        label="spare racks",
+        category="level",
+        better="higher",
+    ),
+    _surveyed(
+        "pangu.growth_moved_ratio",
+        "ratio",
+        _COUNTED + "share of all replicas that the placement's own rule moves when pangu.survey.racks_added racks are "
+        "added, each like the first, or of pangu.survey.kind_added; 0 for a policy that remembers where chunks are.",
+        _of_layout("grown"),
+        label="data moved on growth",
+        category="share",
+        better="lower",
+        headline=True,
+    ),
+    _surveyed(
         "pangu.moved_usd",
         "USD",
         "Bytes of repairs and of moves (pangu.repair, pangu.move) times cluster.costs.moved_tb_usd, where pangu.survey "
-        "is set.",
+        "is set. A lower bound while a detection, repair, move or drain is unfinished.",
         _moved_usd,
-        needs=_NEEDS,
+        label="cost of repairs and moves",
+        category="total",
+        better="lower",
     ),
 )

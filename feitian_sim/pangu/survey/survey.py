@@ -19,6 +19,7 @@ from feitian_sim.pangu.facts import BurstSurveyed, LayoutSurveyed
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy
 from feitian_sim.pangu.survey.bursts import BurstRisk, burst_risk
+from feitian_sim.pangu.survey.capacity import full_capacity
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import (
     DomainRisk,
@@ -26,13 +27,13 @@ from feitian_sim.pangu.survey.measures import (
     Spread,
     apart_ratio,
     domain_risk,
+    fill_ratio,
     growth_optimum,
     moved_ratio,
     removal_optimum,
     spare_domains,
     spread_over,
     spread_over_servers,
-    usable_ratio,
     usable_tb,
     usd_per_year,
 )
@@ -44,13 +45,19 @@ _SAMPLE = 100_000
 
 @dataclass(frozen=True, slots=True)
 class Survey:
-    """Everything that is known of a layout; ratios are shares of 1."""
+    """Everything that is known of a layout; ratios are shares of 1.
+
+    Capacity and price are for full disks (:class:`.capacity.Capacity`); all else is for the dataset, at ``fill_ratio``.
+    """
 
     chunks: int
+    fill_ratio: float
     servers: Spread
     racks: Spread
     power_domains: Spread
+    max_fill_ratio: float
     usable_ratio: float
+    capacity_margin_ratio: float
     copysets: int
     scatter_width: tuple[float, int, int]
     bursts: tuple[BurstRisk, ...]
@@ -65,10 +72,9 @@ class Survey:
     usd_per_usable_tb_year: float
     moved_tb_usd: float
 
-    @property
-    def burst(self) -> BurstRisk:
-        """The burst that tables show: the first that the scenario names."""
-        return self.bursts[0]
+    def burst_of(self, failures: int) -> BurstRisk | None:
+        """The risk of a burst of so many servers; None if that size was not surveyed."""
+        return next((risk for risk in self.bursts if risk.failures == failures), None)
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
         """As facts of a run."""
@@ -78,6 +84,7 @@ class Survey:
             used_sd=self.servers.sd,
             used_mean=self.servers.mean,
             used_max=self.servers.maximum,
+            max_fill=self.max_fill_ratio,
             usable=self.usable_ratio,
             copysets=self.copysets,
             scatter_width=mean_width,
@@ -108,15 +115,18 @@ def survey(
     asked: SurveyConfig,
 ) -> Survey:
     """Count everything of a layout that ``policy`` made. Raises ValueError for bursts of more servers than there are."""
-    usable = usable_ratio(layout)
-    holds_tb = usable_tb(cluster, usable, layout.bytes_per_data_byte)
+    full = full_capacity(sim, layout.view, policy, layout.replicas, layout.lengths, layout.bytes_per_data_byte)
+    holds_tb = usable_tb(cluster, full.usable_ratio)
     widths = layout.scatter_widths
     return Survey(
         chunks=layout.chunks,
+        fill_ratio=fill_ratio(layout),
         servers=spread_over_servers(layout),
         racks=spread_over(layout, layout.view.rack),
         power_domains=spread_over(layout, layout.view.power_domain),
-        usable_ratio=usable,
+        max_fill_ratio=full.max_fill_ratio,
+        usable_ratio=full.usable_ratio,
+        capacity_margin_ratio=full.margin_ratio,
         copysets=len(layout.sets),
         scatter_width=(float(np.mean(widths)), int(widths.min()), int(widths.max())),
         bursts=tuple(

@@ -27,7 +27,6 @@ from feitian_sim.pangu.survey.measures import (
     moved_ratio,
     spare_domains,
     spread_over_servers,
-    usable_ratio,
     usd_per_year,
 )
 from feitian_sim.pangu.survey.metrics import METRICS
@@ -170,7 +169,6 @@ def test_balance_of_one_random_choice():
     counts = made.used_bytes / MIB
     assert float(np.std(counts)) == pytest.approx(math.sqrt(each * (1 - 1 / servers)), rel=0.1)
     assert spread.minimum < spread.p10 < spread.p50 < spread.p90 < spread.maximum
-    assert usable_ratio(made) == pytest.approx(each / counts.max())
 
 
 def test_movement_of_a_strawman_and_the_optimum():

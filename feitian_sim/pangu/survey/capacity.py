@@ -1,0 +1,152 @@
+"""Usable capacity: how much user data a cluster holds when its first server is full.
+
+The imbalance of a small dataset is mostly sampling noise, which shrinks as the disks fill, so it must not be scaled up.
+Placing every chunk of a full cluster takes minutes. Instead, the policy fills the empty cluster with a few thousand
+large pieces per server. That shows its systematic imbalance (mixed disks, uneven racks, placement groups), which stays
+at any fill. The noise of this trial is that of balls in bins, and is scaled to the real number of pieces per server.
+
+The result does not depend on the size of the dataset. Rebalancers and reserved space are not considered.
+"""
+
+from __future__ import annotations
+
+import math
+from copy import deepcopy
+from dataclasses import dataclass
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.kernel import Simulation, Stream
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, PlacementPolicy, chosen_many
+
+Floats = npt.NDArray[np.float64]
+
+#: Size of the trial: pieces in total, and the minimum and maximum per server. Chosen to cost under a second of CPU time
+#: for 1,000 servers; the second is for policies that are called once per chunk.
+_TRIAL, _SLOW_TRIAL = (2_000_000, 512, 4096), (100_000, 64, 512)
+#: The trial ends when a server is this full. Policies skip full servers, which would hide their imbalance.
+_TRIAL_FILL = 0.9
+#: Scatter counts as systematic if it exceeds the noise by this many standard errors.
+_SIGNIFICANT = 4.0
+#: Standard deviation of the maximum of 100 standard normal values; 0.35 for 1,000 (Tippett, Biometrika 1925).
+_SD_OF_MAXIMUM = 0.43
+#: Below this fill, figures that depend on the fill get a warning. Assumption: clusters in production are fuller.
+LOW_FILL = 0.25
+
+
+@dataclass(frozen=True, slots=True)
+class Capacity:
+    """The cluster when its first server is full. Ratios are shares of the raw capacity.
+
+    ``max_fill_ratio``: all stored bytes. ``usable_ratio``: user data. ``margin_ratio``: the relative uncertainty of
+    both (about two standard deviations), from the trial and from the seed.
+    """
+
+    max_fill_ratio: float
+    usable_ratio: float
+    margin_ratio: float
+
+
+def full_capacity(
+    sim: Simulation,
+    view: ClusterView,
+    policy: PlacementPolicy,
+    width: int,
+    lengths: npt.NDArray[np.integer],
+    stored_per_data_byte: float,
+) -> Capacity:
+    """The capacity of the empty servers of ``view`` under a prepared policy, which is left unchanged.
+
+    ``width``: replicas of a chunk, or pieces of a stripe. ``lengths``: bytes of the dataset's chunks; only their
+    distribution matters. Raises ScenarioError for an invalid answer of the policy.
+    """
+    servers = np.flatnonzero(view.alive & (view.capacity_bytes > 0))
+    capacity = view.capacity_bytes[servers]
+    sample = lengths.ravel()[: 1 << 20].astype(np.float64)
+    # Equal pieces of this size cause as much variance as the real ones.
+    real_bytes = float((sample * sample).sum() / sample.sum())
+    is_slow = type(policy).place_many is PlacementPolicy.place_many
+    total, min_each, max_each = _SLOW_TRIAL if is_slow else _TRIAL
+    each = min(max(total // len(servers), min_each), max_each)
+    piece_bytes = math.ceil(max(real_bytes, min(float(capacity.mean()) / each, float(capacity.min()) / 16)))
+    used = _trial(view, deepcopy(policy), width, piece_bytes, sim.stream("pangu.survey", "capacity"))[servers]
+    if not used.any():
+        # No trial piece fits: the disks hold only a few chunks, and the dataset was placed on them.
+        return Capacity(1.0, 1 / stored_per_data_byte, 1.0)
+    # Fill of each server over that of the cluster.
+    relative = used / capacity / (used.sum() / capacity.sum())
+    noise_scale = real_bytes / piece_bytes * float((used / capacity).max())
+    groups = _alike(view, servers)
+    peaks = []
+    for group in groups:
+        pieces = max(1.0, float(used[group].mean()) / piece_bytes)
+        peaks.append(_peak(relative[group], pieces, noise_scale, is_whole_cluster=len(groups) == 1))
+    peak, margin = max(peaks)
+    max_fill = min(1.0, 1 / peak)
+    return Capacity(max_fill, max_fill / stored_per_data_byte, margin / peak)
+
+
+def _trial(view: ClusterView, policy: PlacementPolicy, width: int, piece_bytes: int, stream: Stream) -> Ints:
+    """Bytes on each server after the policy has filled the empty cluster until one server is nearly full."""
+    filling = view.copy()
+    filling.used_bytes[:] = 0
+    placed, count = 0, max(1, int(view.alive.sum()) // width)
+    while True:
+        try:
+            rows = chosen_many(policy, filling, count, width, stream, np.full(count, piece_bytes, dtype=np.int64))
+        except PlacementImpossible:
+            break
+        filling.used_bytes += np.bincount(rows.ravel(), minlength=view.count) * piece_bytes
+        placed += count
+        fullest = float(filling.used_ratio().max())
+        if fullest >= _TRIAL_FILL:
+            break
+        # Aim halfway between the end of the trial and a full server.
+        count = math.ceil(placed * min(3.0, (1 + _TRIAL_FILL) / 2 / fullest - 1))
+    return filling.used_bytes
+
+
+def _alike(view: ClusterView, servers: Ints) -> list[Ints]:
+    """Positions in ``servers``, grouped by the capacity of the server, of its rack and of its power domain."""
+    capacity = view.capacity_bytes[servers]
+    domains = (view.rack[servers], view.power_domain[servers])
+    keys = np.column_stack([capacity, *(np.bincount(domain, weights=capacity)[domain] for domain in domains)])
+    group = np.unique(keys, axis=0, return_inverse=True)[1].ravel()
+    return [np.flatnonzero(group == number) for number in range(int(group.max()) + 1)]
+
+
+def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_cluster: bool) -> tuple[float, float]:
+    """The highest relative fill among similar servers with full disks, and its uncertainty.
+
+    ``pieces``: per server in the trial. ``noise_scale``: variance of the noise with full disks over that of the trial.
+    """
+    mean, degrees = float(relative.mean()), len(relative) - 1
+    noise = mean * mean / pieces
+    variance = float(relative.var(ddof=1)) if degrees else 0.0
+    # The chi-squared test of the variance, in the approximation of Wilson and Hilferty (PNAS 1931).
+    term = 2 / (9 * max(degrees, 1))
+    is_systematic = variance > noise * (1 - term + _SIGNIFICANT * math.sqrt(term)) ** 3
+    systematic = variance - noise if is_systematic else 0.0
+    shrink = math.sqrt((systematic + (variance - systematic) * noise_scale) / variance) if variance else 0.0
+    # A policy that balances has less noise than balls in bins.
+    noise = min(noise, variance) if degrees else noise
+    error = noise * shrink * shrink + systematic * _SD_OF_MAXIMUM * _SD_OF_MAXIMUM
+    if not is_whole_cluster:
+        error += noise / len(relative)
+    return mean + (float(relative.max()) - mean) * shrink, 2 * math.sqrt(error)
+
+
+def low_fill_warning(fill_ratio: float, figures: str) -> str:
+    """The warning that ``figures`` hold only for a nearly empty cluster; empty from :data:`LOW_FILL` on.
+
+    It gives a bound of the fill, so that variants with different redundancy share one warning.
+    """
+    bound = next((bound for bound in (0.001, 0.01, 0.1, LOW_FILL) if fill_ratio < bound), None)
+    if bound is None:
+        return ""
+    return (
+        f"the disks are less than {100 * bound:g} % full: {figures} hold for this fill only. "
+        "Set pangu.dataset.bytes to the planned size before you rely on them"
+    )
