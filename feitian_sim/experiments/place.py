@@ -26,6 +26,7 @@ from feitian_sim.scenario.plugins import blamed
 from feitian_sim.scenario.roles import roles
 
 PLACEMENT = "pangu.placement"
+_DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
 #: The keys on which a survey depends, with everything below them.
 _LAYOUT_KEYS = (
     PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
@@ -71,7 +72,8 @@ def placed(
         except (ScenarioError, SimulatedError) as error:
             failed.append(Failed(label, str(error)))
         else:
-            done.append(Placed(label, found, warnings_of(found)))
+            low_fill = low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL)
+            done.append(Placed(label, found, (*warnings_of(found), *filter(None, [low_fill]))))
     if not done:
         raise ScenarioError("\n".join(f"{one.label}: {one.reason}" for one in failed))
     return done, failed
@@ -141,8 +143,6 @@ def warnings_of(found: Survey) -> tuple[str, ...]:
         words.append("one spare rack: after the loss of a rack no other may fail before the first is back")
     if found.rack_lost.any_loss_ratio > 0:
         words.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
-    if warning := low_fill_warning(found.fill_ratio, "loss probabilities, copysets, scatter width and imbalance"):
-        words.append(warning)
     return tuple(words)
 
 

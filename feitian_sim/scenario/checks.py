@@ -196,12 +196,11 @@ def added_kind_exists(draft: Draft) -> Iterator[Problem]:
 def surveyed_disks_are_filled(draft: Draft) -> Iterator[Problem]:
     """The risks that ``pangu.survey`` reports are not those of a nearly empty cluster. A validation sets its own size."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
-    if pangu is None or pangu.survey is None or pangu.dataset is None or draft.scenario.validation is not None:
+    if pangu is None or pangu.survey is None or draft.scenario.validation is not None:
         return
-    if not draft.sound(("pangu",), ("cluster",)) or not cluster.capacity_bytes:
+    if not draft.sound(("pangu",), ("cluster",)):
         return
-    fill_ratio = pangu.dataset.bytes / pangu.scheme.data_share_ratio / cluster.capacity_bytes
-    if warning := low_fill_warning(fill_ratio, "loss probabilities, copysets, imbalance and repair times"):
+    if warning := low_fill_warning(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
         yield draft.problem(("pangu", "survey"), warning)
 
 

@@ -62,7 +62,7 @@ def test_a_low_fill_gets_one_warning_that_names_the_key():
         return [problem.message for problem in load(CASE, settings).warnings]
 
     (warning,) = warnings("pangu.survey={}")
-    assert "less than 0.1 % full" in warning
+    assert "less than 25 % full" in warning
     assert "pangu.dataset.bytes" in warning
     assert warnings("pangu.survey={}", "pangu.redundancy=rs-6-3") == [warning]
     assert not warnings("pangu.survey={}", "pangu.dataset.bytes=400TB")

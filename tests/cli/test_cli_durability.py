@@ -165,7 +165,7 @@ def test_notes_tell_of_a_small_dataset_and_of_no_rack_to_spare(cell: Path):
         " ".join(Assessment(load(cell, settings)).notes)
         for settings in ([], ["pangu.dataset.bytes=10TiB"], ["cluster.racks=3"])
     )
-    assert "the disks are less than 10 % full" in small
+    assert "the disks are less than 25 % full" in small
     assert not large
     assert "no spare failure domain" in tight
 

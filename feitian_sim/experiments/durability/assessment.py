@@ -91,7 +91,8 @@ class Assessment:
         #: What a reader must know of how the scenario was taken.
         self.notes = [*changes, *self.runs.left_out]
         self.notes += [problem.message for problem in loaded.warnings if problem.key != "pangu.survey"]
-        if warning := low_fill_warning(self.fill_ratio, "nines, losses, repair times and traffic"):
+        assert scenario.pangu is not None
+        if warning := low_fill_warning(scenario.pangu, scenario.cluster, "nines, losses, repair times and traffic"):
             self.notes.append(warning)
         self.table = self._table(self.runs.layout.disks)
         disk_bytes = [disk.capacity_bytes for machine in self.runs.datacenter.machines for disk in machine.disks]

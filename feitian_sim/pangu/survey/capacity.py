@@ -17,7 +17,10 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Simulation, Stream
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, PlacementPolicy, chosen_many
 
@@ -138,15 +141,15 @@ def _peak(relative: Floats, pieces: float, noise_scale: float, *, is_whole_clust
     return mean + (float(relative.max()) - mean) * shrink, 2 * math.sqrt(error)
 
 
-def low_fill_warning(fill_ratio: float, figures: str) -> str:
+def low_fill_warning(config: PanguConfig, cluster: ClusterConfig, figures: str) -> str:
     """The warning that ``figures`` hold only for a nearly empty cluster; empty from :data:`LOW_FILL` on.
 
-    It gives a bound of the fill, so that variants with different redundancy share one warning.
+    The text does not depend on the redundancy or the policy, so that the variants of a comparison share one warning.
     """
-    bound = next((bound for bound in (0.001, 0.01, 0.1, LOW_FILL) if fill_ratio < bound), None)
-    if bound is None:
+    data, raw_bytes = config.dataset, cluster.capacity_bytes
+    if data is None or data.bytes / config.scheme.data_share_ratio >= LOW_FILL * raw_bytes:
         return ""
     return (
-        f"the disks are less than {100 * bound:g} % full: {figures} hold for this fill only. "
-        "Set pangu.dataset.bytes to the planned size before you rely on them"
+        f"the disks are less than {100 * LOW_FILL:g} % full ({rounded_size(data.bytes)} of data, "
+        f"{rounded_size(raw_bytes)} raw): {figures} hold for this fill only. Set pangu.dataset.bytes to the planned size"
     )
