@@ -43,6 +43,10 @@ class DeletedSpaceComesBack(Invariant):
         self._records = -1
         self._files: dict[str, None] = {}
 
+    @on("oss.bucket_preloaded")
+    def _preloaded(self, now_ns: int, fact: Any) -> None:
+        self._buckets[fact.bucket] = None
+
     @on("oss.operation")
     def _ended(self, now_ns: int, fact: Any) -> None:
         if fact.op == "create-bucket" and fact.error in ("", "BucketAlreadyExists"):

@@ -55,16 +55,19 @@ def cut(sizes: Ints, chunk_size_bytes: int) -> Dataset:
 
 
 def laid_out(
-    sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig
+    sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig, service_files: Ints | None = None
 ) -> tuple[Dataset, Servers | None]:
     """The dataset and the servers of each group, int32[groups, width]; None where there is no chunk.
 
     A group is the replicas of a chunk or, under a code, a stripe of consecutive chunks (:func:`piece_lengths`). Raises
-    :class:`ScenarioError` when it cannot be placed.
+    :class:`ScenarioError` when it cannot be placed. ``service_files``: sizes in bytes of the preloaded files of services,
+    which follow those of ``pangu.dataset``.
     """
     scheme = config.scheme
     prepare(sim, view, policy, scheme)
     dataset = draw(sim, config.dataset, config.chunk_size)
+    if service_files is not None:
+        dataset = cut(np.concatenate([dataset.file_sizes, service_files]), config.chunk_size)
     if not dataset.chunk_count:
         return dataset, None
     stream = sim.stream("pangu.placement", "dataset")

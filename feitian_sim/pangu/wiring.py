@@ -53,9 +53,12 @@ _FIRST_INNER_PORT = 2_000_000
 
 
 class PanguCell:
-    """Cell of Pangu. Raises :class:`ScenarioError` when the dataset cannot be placed."""
+    """Cell of Pangu. Raises :class:`ScenarioError` when the dataset cannot be placed.
 
-    def __init__(self, context: CellContext, config: PanguConfig) -> None:
+    ``service_files``: sizes in bytes of files that are preloaded for services (:meth:`service_file`).
+    """
+
+    def __init__(self, context: CellContext, config: PanguConfig, service_files: datasets.Ints | None = None) -> None:
         self._sim = sim = context.sim
         self._datacenter = datacenter = context.datacenter
         self._kuafu = context.kuafu
@@ -69,6 +72,7 @@ class PanguCell:
         # Machines that are switched off at the beginning, to be added later.
         self._absent: tuple[int, ...] = ()
         self._dataset = datasets.EMPTY
+        self._service_files = service_files
         self._clients = 0
         self._inner_clients = 0
         self._addresses = [f"tcp://{machine.name}:{CHUNK_SERVER_PORT}" for machine in datacenter.machines]
@@ -175,7 +179,9 @@ class PanguCell:
         everywhere = self._view()
         everywhere.alive[:] = [machine.up and not machine.is_bare for machine in self._datacenter.machines]
         self._absent = tuple(machine.index for machine in self._datacenter.machines if not machine.up)
-        self._dataset, placed = datasets.laid_out(self._sim, everywhere, self._stripe_policy, self._config)
+        self._dataset, placed = datasets.laid_out(
+            self._sim, everywhere, self._stripe_policy, self._config, self._service_files
+        )
         code, lengths = self._config.code, self._dataset.lengths
         if code is not None:
             self._policy.prepare(everywhere, self._config.replicas, self._sim.stream("pangu.placement", "", "replicas"))
@@ -225,7 +231,8 @@ class PanguCell:
         for server in self._absent:
             state.roster.set(server, "absent", 0)
         if self._dataset.chunk_count:
-            state.load_dataset(self._dataset.chunks_per_file, self._dataset.lengths)
+            of_services = len(self._dataset.file_sizes) - self.dataset_paths()
+            state.load_dataset(self._dataset.chunks_per_file, self._dataset.lengths, of_services)
         return state
 
     def _core(self, config: PanguConfig, state: MasterState, incarnation: int, now_ns: int) -> Master:
@@ -303,8 +310,12 @@ class PanguCell:
         return [server.machine for server in self.masters.servers]
 
     def dataset_paths(self) -> int:
-        """Number of files in the dataset."""
-        return len(self._dataset.file_sizes)
+        """Number of files in the dataset, without those of services."""
+        return len(self._dataset.file_sizes) - (0 if self._service_files is None else len(self._service_files))
+
+    def service_file(self, number: int) -> str:
+        """The path of a file that is preloaded for a service."""
+        return dataset_path(self.dataset_paths() + number)
 
     def dataset_path(self, number: int) -> str:
         """The path of one file of the dataset."""

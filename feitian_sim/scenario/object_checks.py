@@ -11,9 +11,12 @@ from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.names import check_bucket_name
 from feitian_sim.workloads.object_config import ObjectsLoad, ObjectTraceLoad
 
+#: Each preloaded object or part takes up to 100 bytes of memory.
+_MAX_PARTS = 100_000_000
+
 
 def objects_are_possible(draft: Draft) -> Iterator[Problem]:
-    """The objects that loads write before their first operation are possible."""
+    """The objects that are preloaded for loads are possible."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
         return
@@ -34,3 +37,11 @@ def objects_are_possible(draft: Draft) -> Iterator[Problem]:
                     f"the load's objects are larger than the cluster: {rounded_size(whole_bytes)} in {pangu.replicas} "
                     f"replicas need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
                 )
+            elif (oss := draft.scenario.oss) is not None and draft.sound(("oss",)):
+                parts = max(load.buckets * load.objects, whole_bytes // oss.client.part)
+                if parts > _MAX_PARTS:
+                    yield draft.problem(
+                        (*path, "objects"),
+                        f"the load has {parts:,} objects or parts of objects, and at most {_MAX_PARTS:,} can be "
+                        "preloaded: use fewer objects, or a larger oss.client.part",
+                    )

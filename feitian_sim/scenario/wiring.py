@@ -53,6 +53,7 @@ from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.preload import preload_options
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.warmup import found_warmup_s
@@ -206,10 +207,11 @@ class Platform:
     def _build_cells(self, *, operated: bool) -> operations.Operator | None:
         """Build the subsystems; the result gets the scenario's operations: Pangu's operator, or Dayu where it is."""
         configs = self._loaded.scenario.configured()
+        options = preload_options(self._loaded.scenario, self.context)
         operator: operations.Operator | None = None
         for subsystem in building_order(self._loaded.scenario.subsystems):
             if subsystem.name in configs:
-                cell = self.context.build(subsystem, configs[subsystem.name])
+                cell = self.context.build(subsystem, configs[subsystem.name], **options.get(subsystem.name, {}))
                 if operated and isinstance(cell, PanguCell):
                     # Now, since it has known the master since before time 0.
                     operator = cell.operator

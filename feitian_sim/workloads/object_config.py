@@ -38,7 +38,7 @@ class ObjectRatios(StrictModel):
 class ObjectsLoad(PacedLoad):
     """Requests for objects in a mix: as the scenario says, of a COSBench workload, or drawn from a log of requests.
 
-    The objects that are read are written before the first operation.
+    The objects that are read are preloaded: they exist at time 0.
     """
 
     kind: Literal["objects"]
@@ -60,6 +60,7 @@ class ObjectsLoad(PacedLoad):
     objects: int = Field(
         default=1000,
         ge=1,
+        le=100_000_000,
         description="Objects in each bucket before the first operation, which are read (count); default 1000. Source: "
         "chosen.",
     )
@@ -91,7 +92,7 @@ class ObjectsLoad(PacedLoad):
 class ObjectTraceLoad(Load):
     """Requests for objects at the times of a log of HTTP requests: GET, HEAD, PUT and DELETE.
 
-    The objects that are read are written before the first request. Rows with other methods and answers are dropped; the
+    The objects that are read are preloaded: they exist at time 0. Rows with other methods and answers are dropped; the
     table ``workloads.mix_dropped`` has them.
     """
 

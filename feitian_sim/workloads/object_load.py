@@ -12,6 +12,7 @@ from typing import Any
 
 from feitian_sim.kernel import LoadComplete, ScenarioError, Simulation
 from feitian_sim.kernel.units import rounded_size
+from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.content import etag_of
 from feitian_sim.services.oss.errors import (
@@ -24,7 +25,8 @@ from feitian_sim.services.oss.errors import (
     OssError,
 )
 from feitian_sim.services.oss.messages import Conditions
-from feitian_sim.services.oss.names import check_bucket_name
+from feitian_sim.services.oss.names import check_bucket_name, check_object_name
+from feitian_sim.services.oss.preload import PreloadedBucket
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRead, Returned
@@ -36,7 +38,7 @@ from feitian_sim.workloads.trace_span import outside_the_run
 Steps = Generator[Any, Any, Any]
 
 _LISTED = 100
-#: Objects that one process writes at once before the first operation.
+#: Objects that each process writes at once where they cannot be preloaded.
 _PREPARED_AT_ONCE = 8
 #: Pause after an operation of the preparation that has failed.
 _AGAIN_NS = 100_000_000
@@ -46,27 +48,57 @@ _PASSING = (*UNCERTAIN, OPERATION_ABORTED, SERVICE_UNAVAILABLE)
 _JUDGED = ("put", "delete", "get")
 
 
+def initial_buckets(config: ObjectsLoad | ObjectTraceLoad, name: str, cells: CellContext) -> list[PreloadedBucket]:
+    """The buckets of a load, with the objects that exist before its first request.
+
+    Raises ScenarioError for an unusable input file, and for an invalid name of a bucket or an object.
+    """
+    source: RequestSource
+    if isinstance(config, ObjectTraceLoad):
+        source = RequestLog(cells.data_file(config.file))
+    else:
+        source = source_of(config, None if config.file is None else cells.data_file(config.file))
+    sizes = cells.sim.stream(f"load.{name}", "objects", "size")
+    buckets = [PreloadedBucket(f"{name}-{number}", *source.initial_objects(number, sizes)) for number in source.buckets]
+    for bucket in buckets:
+        try:
+            check_bucket_name(bucket.name)
+        except OssError as error:
+            raise ScenarioError(f"load {name}: its buckets are named after it; {error.text}") from None
+        try:
+            for number in range(len(bucket.sizes_bytes) if isinstance(source, RequestLog) else 0):
+                check_object_name(bucket.key(number))
+        except OssError as error:
+            raise ScenarioError(f"load {name}: {config.file}: {error.text}") from None
+    return buckets
+
+
 class ObjectProcesses:
     """Client processes of a load, and its buckets."""
 
-    def __init__(self, context: LoadContext, name: str, processes: int, source: RequestSource) -> None:
+    def __init__(
+        self, context: LoadContext, name: str, config: ObjectsLoad | ObjectTraceLoad, source: RequestSource
+    ) -> None:
         self._sim: Simulation = context.sim
         self._name = name
         self._source = source
         self._cell = context.cell(OssCell)
         self._clients: list[ObjectClient] = [
-            self._cell.client(context.client_machine(number), f"{name}-{number}", name) for number in range(processes)
+            self._cell.client(context.client_machine(number), f"{name}-{number}", name)
+            for number in range(config.processes)
         ]
-        self._buckets = {request.bucket: f"{name}-{request.bucket}" for request in source.prepared}
-        for bucket in self._buckets.values():
-            try:
-                check_bucket_name(bucket)
-            except OssError as error:
-                raise ScenarioError(f"load {name}: its buckets are named after it; {error.text}") from None
+        # Nothing is preloaded where Pangu is yet to be installed. Clients that belong to no load then write the objects.
+        self._missing = [] if self._cell.preloaded.buckets else initial_buckets(config, name, context.cells)
+        self._writers = [
+            self._cell.client(context.client_machine(number), f"{name}-setup-{number}")
+            for number in range(config.processes if self._missing else 0)
+        ]
+        # The objects whose initial value the history has.
+        self._recorded: dict[tuple[str, str], None] = {}
         self._begun = 0
 
     def begin(self, then: Any) -> None:
-        """Write the objects that are there before the first operation as soon as the store serves, then call ``then``."""
+        """Call ``then`` as soon as the store serves and has the load's initial objects."""
         account = self._source.account
         if account is not None:
             self._sim.emit(MixRead(self._name, account.rows, account.kept))
@@ -75,16 +107,17 @@ class ObjectProcesses:
         self._cell.when_ready(lambda: self._sim.process(self._prepare(then)))
 
     def _prepare(self, then: Any) -> Steps:
-        for bucket in self._buckets.values():
-            yield from self._create(bucket)
-        left = iter(self._source.prepared)
-        writers = [self._fill(client, left) for client in self._clients for _ in range(_PREPARED_AT_ONCE)]
-        yield self._sim.all_of([self._sim.process(writer) for writer in writers])
+        for bucket in self._missing:
+            yield from self._create(bucket.name)
+            left = iter(range(len(bucket.sizes_bytes)))
+            writers = [self._fill(client, bucket, left) for client in self._writers for _ in range(_PREPARED_AT_ONCE)]
+            yield self._sim.all_of([self._sim.process(writer) for writer in writers])
         then()
 
-    def _fill(self, client: ObjectClient, left: Iterator[ObjectRequest]) -> Steps:
-        for request in left:
-            while error := (yield from self.operation(client, request)):
+    def _fill(self, client: ObjectClient, bucket: PreloadedBucket, left: Iterator[int]) -> Steps:
+        for number in left:
+            request = ObjectRequest("put", 0, bucket.key(number), int(bucket.sizes_bytes[number]))
+            while error := (yield from self._execute(client, bucket.name, request)):
                 if error not in _PASSING:
                     raise ScenarioError(
                         f"load {self._name}: object {request.key} with {rounded_size(request.size_bytes)} cannot be "
@@ -95,7 +128,7 @@ class ObjectProcesses:
     def _create(self, bucket: str) -> Steps:
         while True:
             try:
-                yield from self._clients[0].create_bucket(bucket)
+                yield from self._writers[0].create_bucket(bucket)
             except OssError as error:
                 if error.code != BUCKET_ALREADY_EXISTS:
                     yield self._sim.timeout(_AGAIN_NS)
@@ -111,13 +144,28 @@ class ObjectProcesses:
 
         An object that is not there is an answer like any other.
         """
+        return self._execute(client, f"{self._name}-{request.bucket}", request)
+
+    def _record_initial_value(self, bucket: str, key: str, number: int) -> None:
+        """Add a preloaded object to the history, as a write that precedes the first operation on it."""
+        if (bucket, key) in self._recorded:
+            return
+        self._recorded[bucket, key] = None
+        content = self._cell.preloaded.content(bucket, key)
+        if content is not None:
+            name = f"{self._name}-preload-{number}"
+            self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", "put", etag_of(content)))
+            self._sim.emit(Returned(self._name, name, number, "ok", ""))
+
+    def _execute(self, client: ObjectClient, bucket: str, request: ObjectRequest) -> Generator[Any, Any, str]:
         number, self._begun = self._begun, self._begun + 1
         # Several operations of a client may be under way, so each has a name of its own.
         name = f"{self._name}-{number}"
-        bucket, key, op = self._buckets[request.bucket], request.key, request.op
+        key, op = request.key, request.op
         content = client.new_content(request.size_bytes) if op == "put" else ()
         is_judged = op in _JUDGED and self._sim.facts.wants(Invoked)
         if is_judged:
+            self._record_initial_value(bucket, key, number)
             value = etag_of(content) if op == "put" else ""
             self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", op, value))
         outcome, result, code = "ok", "", ""
@@ -169,8 +217,8 @@ class ObjectClients:
         self._context = context
         self._sim: Simulation = context.sim
         path = None if self.config.file is None else context.data_file(self.config.file)
-        self._source = source_of(self.config, path, context.stream(self.name, "objects", "size"))
-        self._processes = ObjectProcesses(context, self.name, self.config.processes, self._source)
+        self._source = source_of(self.config, path)
+        self._processes = ObjectProcesses(context, self.name, self.config, self._source)
         self._pace = Pace.of(context, self.name, self._begin, self.config)
 
     def start(self) -> None:
@@ -211,7 +259,7 @@ class ObjectTrace:
             times_ns = [time_ns for time_ns, _ in log.requests]
             where = outside_the_run(times_ns, config.offset, config.start, end_ns, "offset", config.time_scale)
             raise ScenarioError(f"load {self.name}: no request of {config.file} comes in this run: {where}")
-        self._processes = ObjectProcesses(context, self.name, config.processes, log)
+        self._processes = ObjectProcesses(context, self.name, config, log)
         self._sim.final_probes.append(self._tell_account)
 
     def start(self) -> None:

@@ -12,12 +12,14 @@ deletes. The object is the path without the slash in front. Rows with other answ
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import accumulate
 from pathlib import Path
 from typing import Any, Protocol
 
+import numpy as np
+import numpy.typing as npt
 from pydantic import TypeAdapter
 
 from feitian_sim.kernel import ScenarioError, SizeDistribution, Stream, record
@@ -40,6 +42,10 @@ class ObjectRequest:
     size_bytes: int = 0
 
 
+#: The objects of a bucket: the name of each by its number, in ascending order, and their sizes in bytes.
+InitialObjects = tuple[Callable[[int], str], npt.NDArray[np.int64]]
+
+
 class RequestSource(Protocol):
     """Source of requests."""
 
@@ -49,8 +55,12 @@ class RequestSource(Protocol):
         ...
 
     @property
-    def prepared(self) -> Sequence[ObjectRequest]:
-        """The objects that are there before the first request."""
+    def buckets(self) -> Sequence[int]:
+        """The buckets that exist before the first request."""
+        ...
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """The objects that a bucket has before the first request. ``sizes``: the stream that draws their sizes."""
         ...
 
     def draw(self, draws: Stream) -> ObjectRequest:
@@ -80,7 +90,6 @@ class Mix:
         prepared: tuple[range, range],
         size: SizeDistribution,
         popularity: Popularity,
-        sizes: Stream,
         account: TraceAccount | None = None,
     ) -> None:
         self._choices = choices
@@ -88,10 +97,13 @@ class Mix:
         self._size = size
         self._chooser = Chooser(popularity)
         self.account = account
-        buckets, objects = prepared
-        self.prepared = [
-            ObjectRequest("put", bucket, _name(number), size.sample(sizes)) for bucket in buckets for number in objects
-        ]
+        self._prepared = prepared
+        self.buckets = sorted({*prepared[0], *(bucket for choice in choices for bucket in choice.buckets)})
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """See :class:`RequestSource`."""
+        buckets, objects = self._prepared
+        return lambda number: _name(objects[number]), self._size.samples(sizes, len(objects) if bucket in buckets else 0)
 
     def draw(self, draws: Stream) -> ObjectRequest:
         """See :class:`RequestSource`."""
@@ -108,7 +120,7 @@ def _name(number: int) -> str:
     return f"{number:08}"
 
 
-def mix_of(config: ObjectsLoad, sizes: Stream) -> Mix:
+def mix_of(config: ObjectsLoad) -> Mix:
     """The mix that a scenario says."""
     buckets, read = range(config.buckets), range(config.objects)
     count = config.objects if config.new_objects is None else config.new_objects
@@ -118,7 +130,7 @@ def mix_of(config: ObjectsLoad, sizes: Stream) -> Mix:
         for op, weight in config.ratios.weights.items()
         if weight
     ]
-    return Mix(choices, (buckets, read), config.size, config.popularity, sizes)
+    return Mix(choices, (buckets, read), config.size, config.popularity)
 
 
 # COSBench
@@ -132,7 +144,7 @@ _SIZE = re.compile(r"sizes=(?:c\((\d+)\)|u\((\d+),(\d+)\))([KMG]?)B")
 _OPS = {"read": "get", "write": "put", "delete": "delete", "list": "list"}
 
 
-def cosbench_mix(path: Path, sizes: Stream) -> Mix:
+def cosbench_mix(path: Path) -> Mix:
     """The mix of a workload of COSBench. Raises ScenarioError for one without objects or operations."""
     with open_text(path) as opened:
         text = _COMMENT.sub("", opened.read())
@@ -154,7 +166,7 @@ def cosbench_mix(path: Path, sizes: Stream) -> Mix:
     size = next((found for config in (prepare[1], text) if (found := _size(config)) is not None), None)
     if size is None:
         raise ScenarioError(f"{path}: no size of objects is in it: sizes=c(64)KB or sizes=u(1,64)KB is needed")
-    return Mix(choices, (there["containers"], there["objects"]), size, UniformPopularity(kind="uniform"), sizes, account)
+    return Mix(choices, (there["containers"], there["objects"]), size, UniformPopularity(kind="uniform"), account)
 
 
 def _ranges(path: Path, config: str) -> Mapping[str, range]:
@@ -215,9 +227,13 @@ class RequestLog:
         self.requests.sort(key=lambda one: one[0])
         first_ns = self.requests[0][0]
         self.requests = [(time_ns - first_ns, request) for time_ns, request in self.requests]
-        self.prepared = [
-            ObjectRequest("put", 0, name, size) for name, size in sizes.items() if not name.startswith(_NOT_THERE)
-        ]
+        self.buckets = (0,)
+        self._sizes = {name: size for name, size in sizes.items() if not name.startswith(_NOT_THERE)}
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """See :class:`RequestSource`: the objects that are read, each as large as its largest answer."""
+        names = sorted(self._sizes)
+        return names.__getitem__, np.array([self._sizes[name] for name in names], dtype=np.int64)
 
     def draw(self, draws: Stream) -> ObjectRequest:
         """See :class:`RequestSource`: any request of the log, each equally likely."""
@@ -239,13 +255,13 @@ def _request(method: str, path: str, status: int, size: str) -> ObjectRequest | 
     return ObjectRequest("get", 0, _NOT_THERE + name) if method == "GET" and status == _MISSING else None
 
 
-def source_of(config: ObjectsLoad, path: Path | None, sizes: Stream) -> RequestSource:
+def source_of(config: ObjectsLoad, path: Path | None) -> RequestSource:
     """The source of a load's requests, by its configuration."""
     if path is None:
-        return mix_of(config, sizes)
+        return mix_of(config)
     name = path.name.removesuffix(".gz")
     if name.endswith(".xml"):
-        return cosbench_mix(path, sizes)
+        return cosbench_mix(path)
     if name.endswith(".csv"):
         return RequestLog(path)
     raise ScenarioError(f"{path}: not a known form of a mix of requests: .xml (COSBench) or .csv (HTTP) is needed")

@@ -109,6 +109,7 @@ class YcsbClients:
         self._pace.start()
 
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
+        client.rows.is_internal = True
         for first in firsts:
             names = [record_name(number) for number in range(first, min(first + _FILL_ROWS, self._records))]
             of = self._properties
@@ -122,6 +123,7 @@ class YcsbClients:
                         raise
                 else:
                     writes = [write for write, code in zip(writes, errors, strict=True) if code == TIMEOUT]
+        client.rows.is_internal = False
 
     # Operations
 

@@ -13,6 +13,7 @@ from feitian_sim.kuafu import Endpoint, ServiceCaller
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.index import TABLES
+from feitian_sim.services.oss.preload import PreloadedObjects
 from feitian_sim.services.oss.server import OssServer
 from feitian_sim.services.oss.space_use import SpaceUse
 from feitian_sim.services.ots.config import OtsClientConfig
@@ -29,7 +30,7 @@ class OssBench(CellBench):
         self.oss = OssConfig.model_validate({"servers": servers, **oss})
         tables = table_client(self.sim, self.partitions, "setup")
         self.do(*(tables.create_table(name, key) for name, key in TABLES.items()))
-        self.use = SpaceUse(self.sim)
+        self.use = SpaceUse(self.sim, PreloadedObjects(self.oss))
         places = [(number, self.machines.machine(f"r{number}/m0")) for number in range(1, servers + 1)]
         self.servers = [
             OssServer(self.sim, self.kuafu, self.guard, machine, number, self, self.oss, self.use)

@@ -32,27 +32,33 @@ unix_s,method,object,status,bytes
 
 
 def mix_of(**config):
-    return source_of(ObjectsLoad.model_validate({"kind": "objects", "clients": 1, **config}), None, STREAM)
+    return source_of(ObjectsLoad.model_validate({"kind": "objects", "clients": 1, **config}), None)
+
+
+def initial(source):
+    """The size of each initial object, by bucket and name."""
+    buckets = {bucket: source.initial_objects(bucket, STREAM) for bucket in source.buckets}
+    return {(bucket, key(n)): size for bucket, (key, sizes) in buckets.items() for n, size in enumerate(sizes.tolist())}
 
 
 def test_operations_have_their_weights_and_objects_their_sizes():
     source = mix_of(ratios={"get": 3, "put": 1}, size="10kB", objects=20, buckets=2, new_objects=5)
-    assert {(one.bucket, one.key) for one in source.prepared} == {(b, f"{n:08}") for b in (0, 1) for n in range(20)}
+    assert initial(source) == {(b, f"{n:08}"): 10_000 for b in (0, 1) for n in range(20)}
     drawn = [source.draw(STREAM) for _ in range(4000)]
     counts = Counter(one.op for one in drawn)
     # 3,000 of 4,000, give or take three standard deviations.
     assert abs(counts["get"] - 3000) < 3 * (4000 * 0.75 * 0.25) ** 0.5
     assert {one.key for one in drawn if one.op == "put"} == {f"{n:08}" for n in range(20, 25)}
-    assert {one.size_bytes for one in (*drawn, *source.prepared) if one.op == "put"} == {10_000}
+    assert {one.size_bytes for one in drawn if one.op == "put"} == {10_000}
 
 
 def test_a_workload_of_cosbench_keeps_its_ranges(tmp_path):
     path = tmp_path / "split.xml"
     path.write_text(SPLIT)
-    source = cosbench_mix(path, STREAM)
+    source = cosbench_mix(path)
     assert (source.account.rows, source.account.kept) == (3, 2)
-    assert len(source.prepared) == 4 * 50
-    assert {one.size_bytes for one in source.prepared} == {64_000}
+    assert len(initial(source)) == 4 * 50
+    assert set(initial(source).values()) == {64_000}
     drawn = [source.draw(STREAM) for _ in range(2000)]
     assert {one.bucket for one in drawn if one.op == "get"} == {1, 2}
     assert {one.bucket for one in drawn if one.op == "put"} == {3, 4}
@@ -70,7 +76,7 @@ def test_rows_of_a_log_become_requests_with_the_same_answers(tmp_path):
         (4, "head", "o1"),
         (4, "get-part", "o3"),
     ]
-    assert {(one.key, one.size_bytes) for one in log.prepared} == {("o1", 5000), ("o3", 100)}
+    assert initial(log) == {(0, "o1"): 5000, (0, "o3"): 100}
     assert (log.account.rows, log.account.kept, sum(log.account.dropped.values())) == (7, 5, 2)
 
 
@@ -81,7 +87,7 @@ def test_a_log_writes_and_deletes_too_and_a_path_is_named_without_its_slash(tmp_
     log = RequestLog(path)
     found = [(one.op, one.key, one.size_bytes) for _, one in log.requests]
     assert found == [("get", "index.html", 5000), ("put", "new", 70), ("delete", "new", 0)]
-    assert [one.key for one in log.prepared] == ["index.html"]
+    assert list(initial(log)) == [(0, "index.html")]
 
 
 def test_a_log_without_requests_says_why(tmp_path):
@@ -94,7 +100,7 @@ def test_a_log_without_requests_says_why(tmp_path):
 @pytest.mark.data
 @pytest.mark.parametrize("name", ["workload-config", "s3-config-sample", "splitrw", "aliyun-config-sample"])
 def test_published_workloads_are_read(name, data_dir):
-    source = cosbench_mix(data_dir / f"bench_configs/cosbench_{name}.xml", STREAM)
+    source = cosbench_mix(data_dir / f"bench_configs/cosbench_{name}.xml")
     drawn = Counter(source.draw(STREAM).op for _ in range(2000))
     assert abs(drawn["get"] - 1600) < 3 * (2000 * 0.8 * 0.2) ** 0.5
 
@@ -111,7 +117,7 @@ def test_what_is_wrong_with_a_file_is_said(tmp_path):
     path = tmp_path / "empty.xml"
     path.write_text("<workload></workload>")
     with pytest.raises(ScenarioError, match="no work of type prepare"):
-        cosbench_mix(path, STREAM)
+        cosbench_mix(path)
     with pytest.raises(ValueError, match="file gives the mix: leave objects out"):
         mix_of(file="x.xml", objects=3)
     with pytest.raises(ValueError, match="needs a weight above 0"):

@@ -54,10 +54,14 @@ class File:
 
 
 class BulkFiles:
-    """The files of the dataset: file ``i`` has the chunks from ``first_chunk[i]`` up to ``first_chunk[i + 1]``."""
+    """The files of the dataset: file ``i`` has the chunks from ``first_chunk[i]`` up to ``first_chunk[i + 1]``.
 
-    def __init__(self, first_chunk: Ints) -> None:
+    The last ``unlisted`` files belong to services. The directory does not list them, so ``/dataset/*`` leaves them out.
+    """
+
+    def __init__(self, first_chunk: Ints, unlisted: int = 0) -> None:
         self.first_chunk = first_chunk
+        self.listed = len(self) - unlisted
 
     def __len__(self) -> int:
         return len(self.first_chunk) - 1
@@ -161,7 +165,7 @@ class Namespace:
         names = list(self._directories[path])
         if path == DATASET_DIRECTORY:
             skip = len(DATASET_DIRECTORY)
-            names += [dataset_path(row)[skip:] for row in range(len(self._bulk)) if row not in self._moved]
+            names += [dataset_path(row)[skip:] for row in range(self._bulk.listed) if row not in self._moved]
         return tuple(sorted(names))
 
     def names_in_order(self, path: str) -> Iterable[str]:

@@ -130,12 +130,15 @@ class MasterState:
                 assert_never(record)
         return ()
 
-    def load_dataset(self, chunks_per_file: Column, lengths: Column) -> int:
-        """Load the preloaded files into an empty state (the snapshot at time 0); returns their first chunk."""
+    def load_dataset(self, chunks_per_file: Column, lengths: Column, unlisted: int = 0) -> int:
+        """Load the preloaded files into an empty state (the snapshot at time 0); returns their first chunk.
+
+        ``unlisted``: see :class:`BulkFiles`.
+        """
         first = self.chunks.count
         ends = first + np.concatenate([np.zeros(1, dtype=np.int64), np.cumsum(chunks_per_file)])
         self.chunks.load(lengths)
-        self.namespace.load(BulkFiles(ends))
+        self.namespace.load(BulkFiles(ends, unlisted))
         return first
 
     def _remove(self, chunks: list[int]) -> tuple[int, ...]:

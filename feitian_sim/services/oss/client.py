@@ -122,7 +122,7 @@ class ObjectClient:
     def _operation(self, op: str, bucket: str, steps: Steps, size_bytes: int = 0) -> Steps:
         """Carry an operation out, and publish its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op, self.load or self.name)
+        number = unfinished.begin(start_ns, Operation.kind, op, self.load)
         try:
             answer = yield from steps
         except OssError as error:

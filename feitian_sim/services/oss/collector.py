@@ -57,6 +57,7 @@ class Collector:
         self._uploads = uploads
         self._pangu = pangu
         self._config = config
+        self._preloaded = space.use.preloaded
         space.rewrite = self.rewrite
 
     def work(self, first_ns: int) -> Steps:
@@ -115,9 +116,13 @@ class Collector:
         """A server has died before it had closed a shared file, or while it rewrote it."""
         yield from self._notes.write(path, NOBODY)
         try:
-            # From now on no other writer appends to it.
-            writer = yield from self._pangu.recover_log(path)
-            yield from writer.close()
+            if self._preloaded.file_size_bytes(path):
+                # It never had a writer, but it may have been deleted.
+                yield from self._pangu.stat(path)
+            else:
+                # From now on no other writer appends to it.
+                writer = yield from self._pangu.recover_log(path)
+                yield from writer.close()
         except PanguRefused as refused:
             if refused.code == "no-node":
                 yield from self._space.forget_shared(path)
@@ -133,7 +138,7 @@ class Collector:
 
     def _rewrite(self, path: str) -> Steps:
         row: Any = yield from self._index.tables.get(FILES, (path,))
-        records: Sequence[Extent] = yield from self._pangu.read_records(path)
+        records = yield from self._read(path)
         living = yield from self._living(path, records)
         size_bytes, living_bytes = total_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
         if row is not None and living_bytes >= self._config.living_below * size_bytes > 0:
@@ -148,6 +153,14 @@ class Collector:
             return
         yield from self._space.forget_shared(path)
         self._sim.emit(FileRewritten(path, size_bytes, living_bytes))
+
+    def _read(self, path: str) -> Generator[Any, Any, Sequence[Extent]]:
+        """Read all records of a shared file."""
+        if self._preloaded.file_size_bytes(path):
+            yield from self._pangu.read_file(path)
+            return self._preloaded.records(path)
+        records: Sequence[Extent] = yield from self._pangu.read_records(path)
+        return records
 
     def _living(self, path: str, records: Sequence[Extent]) -> Generator[Any, Any, list[Living]]:
         """The records of a shared file that belong to objects."""

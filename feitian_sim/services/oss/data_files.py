@@ -19,7 +19,7 @@ from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.content import Content, from_record, joined, part_of, size_of, to_records
+from feitian_sim.services.oss.content import Content, Run, from_record, joined, part_of, size_of, to_records
 from feitian_sim.services.oss.errors import INTERNAL_ERROR, OssError
 from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.notes import Notes
@@ -226,9 +226,18 @@ class DataFiles:
             if begin >= end:
                 continue
             first = begin - begin % piece.block_bytes
-            records = yield from self._pangu.read_records(piece.file, piece.offset_bytes + first, end - first)
-            content = part_of(joined([from_record(one.value)[0] for one in records]), begin - first, end - first)
+            content = part_of((yield from self._read_blocks(piece, first, end)), begin - first, end - first)
             if size_of(content) != end - begin:
                 raise OssError(INTERNAL_ERROR, f"{piece.file} lacks bytes of an object")
             found.append(content)
         return joined(found)
+
+    def _read_blocks(self, piece: Piece, begin_bytes: int, end_bytes: int) -> Generator[Any, Any, Content]:
+        """Read the whole blocks of a piece that start in this range. The first starts at ``begin_bytes``."""
+        offset_bytes = piece.offset_bytes + begin_bytes
+        if not piece.source:
+            records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - begin_bytes)
+            return joined([from_record(one.value)[0] for one in records])
+        length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - begin_bytes
+        read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes)
+        return (Run(piece.source, offset_bytes, min(read_bytes, length_bytes)),)

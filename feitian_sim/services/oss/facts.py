@@ -21,6 +21,15 @@ class Operation(Fact):
     error: str
 
 
+@fact("oss.bucket_preloaded", canonical=False)
+class BucketPreloaded(Fact):
+    """A bucket exists at time 0, with ``objects`` objects of ``size_bytes`` in total."""
+
+    bucket: str
+    objects: int
+    size_bytes: int
+
+
 @fact("oss.errors")
 class ErrorsCounted(Fact):
     """At the end of a run: how many operations of a kind have ended with an error."""

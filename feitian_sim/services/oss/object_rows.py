@@ -33,7 +33,8 @@ CURRENT, STAMP = "current", "stamp"
 class Piece:
     """Piece of an object: bytes in a file of Pangu, in records of ``block_bytes``, of which the last may be shorter.
 
-    ``shared``: the file has bytes of other objects too.
+    ``shared``: the file has bytes of other objects too. ``source``: for preloaded bytes, which are not in records, the
+    source of their content at the same offset; empty for bytes that were written.
     """
 
     file: str
@@ -41,6 +42,7 @@ class Piece:
     size_bytes: int
     block_bytes: int
     shared: bool
+    source: str = ""
 
 
 @record
@@ -141,10 +143,15 @@ def _cells(state: ObjectRow) -> Mapping[str, Cell]:
 
 def encoded(version: Version) -> bytes:
     """A version as the content of a cell."""
-    pieces = [(one.file, one.offset_bytes, one.size_bytes, one.block_bytes, one.shared) for one in version.pieces]
+    pieces = [_fields(piece) for piece in version.pieces]
     fields = (version.id, version.created_ns, version.etag, version.size_bytes, pieces)
     packed: bytes = msgpack.packb((*fields, version.is_marker, version.origin, version.sequence))
     return packed
+
+
+def _fields(piece: Piece) -> tuple[object, ...]:
+    fields = (piece.file, piece.offset_bytes, piece.size_bytes, piece.block_bytes, piece.shared)
+    return (*fields, piece.source) if piece.source else fields
 
 
 def version_in(cell: Any) -> Version:

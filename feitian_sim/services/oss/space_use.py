@@ -7,17 +7,18 @@ from collections.abc import Iterable
 from feitian_sim.kernel import Simulation
 from feitian_sim.services.oss.facts import SpaceSampled
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece
+from feitian_sim.services.oss.preload import PreloadedObjects
 
 
 class SpaceUse:
     """Counter of what all servers write, name and delete. What a server never learns is not counted."""
 
-    def __init__(self, sim: Simulation) -> None:
+    def __init__(self, sim: Simulation, preloaded: PreloadedObjects) -> None:
         self._sim = sim
+        self.preloaded = preloaded
         # Bytes by file.
         self._files: dict[str, int] = {}
-        self._stored_bytes = 0
-        self._living_bytes = 0
+        self._stored_bytes = self._living_bytes = int(preloaded.file_sizes_bytes.sum())
         sim.probes.append(self.sample)
 
     def written(self, pieces: Iterable[Piece]) -> None:
@@ -28,7 +29,12 @@ class SpaceUse:
 
     def deleted(self, file: str) -> None:
         """A file was deleted."""
-        self._stored_bytes -= self._files.pop(file, 0)
+        if preloaded_bytes := self.preloaded.file_size_bytes(file):
+            # The entry stays, since two servers may both delete the file.
+            self._stored_bytes -= self._files.get(file, preloaded_bytes)
+            self._files[file] = 0
+        else:
+            self._stored_bytes -= self._files.pop(file, 0)
 
     def changed(self, before: ObjectRow, after: ObjectRow) -> None:
         """An object has changed."""

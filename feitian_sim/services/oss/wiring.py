@@ -17,8 +17,9 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.named_servers import NamedServers
 from feitian_sim.services.oss.client import SERVICE, ObjectClient
 from feitian_sim.services.oss.config import OssConfig
-from feitian_sim.services.oss.facts import ErrorsCounted, Operation
+from feitian_sim.services.oss.facts import BucketPreloaded, ErrorsCounted, Operation
 from feitian_sim.services.oss.index import TABLES
+from feitian_sim.services.oss.preload import PreloadedObjects
 from feitian_sim.services.oss.server import ROLE, OssServer
 from feitian_sim.services.oss.space_use import SpaceUse
 from feitian_sim.services.ots.client import TableClient
@@ -31,7 +32,7 @@ _FIRST_CLIENT_PORT = 40_000
 class OssCell:
     """Object store of a cell."""
 
-    def __init__(self, context: CellContext, config: OssConfig) -> None:
+    def __init__(self, context: CellContext, config: OssConfig, preloaded: PreloadedObjects | None = None) -> None:
         self._sim = sim = context.sim
         self._kuafu, self._identities = context.kuafu, context.identities
         self.config = config
@@ -45,7 +46,11 @@ class OssCell:
         if 4 * config.small > self._pangu.chunk_size_bytes:
             raise ScenarioError("oss.small must not be above a quarter of pangu.chunk_size, the largest record of a log")
         self._names = NamedServers(context.cell(NuwaCell), SERVICE, config.session)
-        self.use = SpaceUse(sim)
+        #: The buckets and objects that exist at time 0.
+        self.preloaded = preloaded or PreloadedObjects(config)
+        for bucket in self.preloaded.buckets:
+            sim.emit(BucketPreloaded(bucket.name, len(bucket.sizes_bytes), int(bucket.sizes_bytes.sum())))
+        self.use = SpaceUse(sim, self.preloaded)
         self.servers = context.servers(ROLE, self._server)
         self._clients = 0
         self._errors: Counter[tuple[str, str]] = Counter()
@@ -64,7 +69,7 @@ class OssCell:
 
     def table_client(self, endpoint: Endpoint) -> TableClient:
         """See :class:`~.server.Stores`."""
-        return self._ots.client(endpoint)
+        return self._ots.client(endpoint, internal=True)
 
     def pangu_client(self, endpoint: Endpoint, name: str, traffic_class: TrafficClass) -> PanguClient:
         """See :class:`~.server.Stores`."""
@@ -93,7 +98,7 @@ class OssCell:
         machine = self.servers[0].process.machine
         owner = self._sim.owner("oss.setup")
         endpoint = self._kuafu.endpoint(owner, machine, _FIRST_CLIENT_PORT, self._identities.user("oss"))
-        tables = self._ots.client(endpoint)
+        tables = self._ots.client(endpoint, internal=True)
         for name, key in TABLES.items():
             try:
                 yield from insist(partial(tables.create_table, name, key))

@@ -15,6 +15,8 @@ class RequestFailed(Fact):
     op: str
     code: str
     rows: int
+    #: Whether it belonged to set-up or to another service of the platform, and not to a user.
+    internal: bool
 
 
 @fact("ots.table_created")

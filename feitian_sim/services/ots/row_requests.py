@@ -97,6 +97,8 @@ class RowRequests:
         self._sim = sim
         self.service = service
         self.instance = instance
+        #: Whether the requests belong to set-up or to another service of the platform, and not to a user.
+        self.is_internal = False
         self._name = name
         self._config = config
         self._requests = 0
@@ -224,7 +226,7 @@ class RowRequests:
 
     def tell_error(self, op: str, table: str, code: str, rows: int = 1) -> None:
         """Count an error."""
-        self._sim.emit(RequestFailed(self.instance, table, op, code, rows))
+        self._sim.emit(RequestFailed(self.instance, table, op, code, rows, self.is_internal))
 
 
 class _Batch(ABC):

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sequence
 from functools import partial
+from itertools import chain
 from typing import Any
 
 from feitian_sim.fuxi.messages import Submitted
@@ -22,7 +23,7 @@ from feitian_sim.services.ots.config import OtsConfig, TableConfig
 from feitian_sim.services.ots.errors import ALREADY_EXIST, TIMEOUT, OtsError
 from feitian_sim.services.ots.keys import decoded_key, first_column, table_prefix
 from feitian_sim.services.ots.partition.compaction_policies import compaction_from
-from feitian_sim.services.ots.partition.initial_rows import InitialRows
+from feitian_sim.services.ots.partition.initial_rows import InitialRows, InitialTable
 from feitian_sim.services.ots.partition.program import TableProgram
 from feitian_sim.services.ots.records import Records
 from feitian_sim.services.ots.schema import MOST_ROWS_READ
@@ -35,9 +36,19 @@ _SAMPLE = 64
 
 
 class OtsCell:
-    """Instance of OTS in a cell."""
+    """Instance of OTS in a cell.
 
-    def __init__(self, context: CellContext, config: OtsConfig) -> None:
+    ``service_tables``: the initial rows of tables that other services create. ``service_files``: the files that hold
+    exactly these rows, each as its number among Pangu's service files and its size in bytes.
+    """
+
+    def __init__(
+        self,
+        context: CellContext,
+        config: OtsConfig,
+        service_tables: Sequence[InitialTable] = (),
+        service_files: Sequence[tuple[int, int]] = (),
+    ) -> None:
         self.config = config
         self._context = context
         self._sim = context.sim
@@ -52,7 +63,8 @@ class OtsCell:
         pangu = context.cell(PanguCell)
         files = ((pangu.dataset_path(one), pangu.dataset_size_bytes(one)) for one in range(pangu.dataset_paths()))
         there = [records[name] for name, table in self._tables.items() if table.records]
-        rows = InitialRows(there, bounds, files, config.storage.block)
+        reserved = [(pangu.service_file(number), size_bytes) for number, size_bytes in service_files]
+        rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block)
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
         self._service = _described(config, bounds)
@@ -60,14 +72,16 @@ class OtsCell:
         self._waiting: list[Callable[[], object]] | None = []
         context.at_start.append(self._submit)
 
-    def client(self, endpoint: Endpoint) -> TableClient:
-        """A client for the process that has this endpoint."""
+    def client(self, endpoint: Endpoint, *, internal: bool = False) -> TableClient:
+        """A client for the process that has this endpoint. ``internal``: its requests are not those of a user."""
         self._clients += 1
         service = ServiceClient(
             endpoint, partial(self._session, endpoint), self.config.instance, self._fuxi.config.services.client
         )
         name = f"{endpoint.identity}.{self._clients}"
-        return TableClient(self._sim, service, self.config.instance, name, self.config.client)
+        client = TableClient(self._sim, service, self.config.instance, name, self.config.client)
+        client.rows.is_internal = internal
+        return client
 
     def _session(self, endpoint: Endpoint, number: int) -> NuwaClient:
         return self._nuwa.client(endpoint.owner, endpoint.machine, f"ots.{endpoint.identity}.{number}")
@@ -86,7 +100,7 @@ class OtsCell:
         machine = (datacenter.client_machines or datacenter.machines)[0]
         owner = self._sim.owner("ots.setup")
         endpoint = self._context.kuafu.endpoint(owner, machine, _PORT, self._context.identities.user(_USER))
-        submitted = partial(self._submitted, self.client(endpoint))
+        submitted = partial(self._submitted, self.client(endpoint, internal=True))
         self._fuxi.client(machine, _USER, owner).submit(self._service.name, "service", self._service, submitted)
 
     def _submitted(self, tables: TableClient, answer: object) -> None:

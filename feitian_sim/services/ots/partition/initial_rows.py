@@ -8,14 +8,21 @@ sorted files.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from itertools import pairwise
 from typing import Protocol
 
 from feitian_sim.kernel import ScenarioError, record
+from feitian_sim.services.ots.keys import Key, encoded_key, table_prefix
 from feitian_sim.services.ots.partition.entries import WHOLE, Entry
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.rows import Row, row_bytes
+
+#: Rows from which the mean size of the rows of a computed table is estimated.
+_SAMPLED_ROWS = 256
+#: Blocks in each file of a computed table: 64 MiB with the default block size.
+_BLOCKS_PER_FILE = 1024
 
 
 class InitialTable(Protocol):
@@ -28,7 +35,7 @@ class InitialTable(Protocol):
 
     @property
     def row_bytes(self) -> int:
-        """The size of each row with its key, in bytes."""
+        """The mean size of a row with its key, in bytes."""
         ...
 
     def key(self, number: int) -> bytes:
@@ -42,6 +49,36 @@ class InitialTable(Protocol):
     def row(self, number: int) -> Row:
         """The cells of a row, always the same."""
         ...
+
+
+class ComputedTable:
+    """An :class:`InitialTable` of ``count`` rows, at least one, whose ascending keys and cells are given by functions."""
+
+    def __init__(self, name: str, count: int, key: Callable[[int], Key], row: Callable[[int], Row]) -> None:
+        self._prefix = table_prefix(name)
+        self._key = key
+        self._row = row
+        self.count = count
+        sample = range(0, count, -(-count // _SAMPLED_ROWS))
+        self.row_bytes = sum([row_bytes(self.key(number), row(number)) for number in sample]) // len(sample)
+
+    def key(self, number: int) -> bytes:
+        """See :class:`InitialTable`."""
+        return encoded_key(self._prefix, self._key(number))
+
+    def rows_before(self, key: bytes) -> int:
+        """See :class:`InitialTable`."""
+        return bisect_left(range(self.count), key, key=self.key)
+
+    def row(self, number: int) -> Row:
+        """See :class:`InitialTable`."""
+        return self._row(number)
+
+    def file_sizes_bytes(self, block_bytes: int) -> list[int]:
+        """Sizes of files that hold exactly these rows, if the table lies in one partition."""
+        blocks = -(-self.count // _rows_in_block(block_bytes, self.row_bytes))
+        counts = [min(_BLOCKS_PER_FILE, blocks - first) for first in range(0, blocks, _BLOCKS_PER_FILE)]
+        return [count * max(block_bytes, self.row_bytes) for count in counts]
 
 
 @record
@@ -94,7 +131,7 @@ class InitialRows:
 
     def files(self, low: bytes) -> Sequence[InitialFile]:
         """The files of the partition that begins at ``low``, if it is one of those at the beginning."""
-        return self._files.get(low, ())
+        return sorted(self._files.get(low, ()), key=lambda file: self._tables[file.table].key(file.first))
 
     def meta(self, file: InitialFile, name: str) -> FileMeta:
         """The sorted file that a file of the dataset is, under its name in the partition's folder."""
@@ -112,15 +149,13 @@ class InitialRows:
 class InitialIndex:
     """Index of a file with initial rows."""
 
-    __slots__ = ("_block_bytes", "_entry_bytes", "_found", "_per_block", "_rows", "_table")
+    __slots__ = ("_block_bytes", "_found", "_per_block", "_rows", "_table")
 
     def __init__(self, table: InitialTable, first: int, rows: int, per_block: int, block_bytes: int) -> None:
         self._table = table
         self._rows = range(first, first + rows)
         self._per_block = per_block
         self._block_bytes = block_bytes
-        # All rows have the same size.
-        self._entry_bytes = row_bytes(b"", table.row(first))
         # The key that was looked for last, its place, and whether it is there: one lookup asks for it several times.
         self._found = (b"", 0, False)
 
@@ -165,7 +200,7 @@ class InitialIndex:
 
     def entry(self, place: int) -> Entry:
         """The entry of one of the file's rows."""
-        return Entry(WHOLE, self._table.row(self._rows[place]), self._entry_bytes)
+        return Entry(WHOLE, self._table.row(self._rows[place]))
 
 
 class InitialBlock:

@@ -1,0 +1,163 @@
+"""Preloaded objects: buckets and objects that exist at time 0, without a simulated write.
+
+Their bytes are in preloaded files of Pangu, laid out as the servers would have written them: small objects in shared
+files, one series of files per server, and larger ones in one file per part. Their index rows are initial rows of OTS,
+computed on demand from 32 bytes of memory per object. Reads, overwrites, deletions and garbage collection therefore take
+the same paths, and cost the same, as for written objects.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+
+import numpy as np
+import numpy.typing as npt
+
+from feitian_sim.pangu.content import DATASET, Extent
+from feitian_sim.services.oss.config import OssConfig
+from feitian_sim.services.oss.content import Content, Run, etag_of, etag_of_parts, joined, to_records
+from feitian_sim.services.oss.index import BUCKETS, FILES, OBJECTS
+from feitian_sim.services.oss.names import RowKey, path_of, row_key
+from feitian_sim.services.oss.object_rows import CURRENT, NULL, STAMP, Piece, Version, encoded
+from feitian_sim.services.ots.partition.initial_rows import ComputedTable
+from feitian_sim.services.ots.rows import Row
+
+Ints = npt.NDArray[np.int64]
+
+#: Origin and stamp of all preloaded objects. No request and no write has this name.
+_ORIGIN = "preloaded"
+
+
+@dataclass(frozen=True, slots=True)
+class PreloadedBucket:
+    """A bucket and its objects. ``key(n)`` is the name of object ``n``; names ascend in UTF-8 byte order."""
+
+    name: str
+    key: Callable[[int], str]
+    sizes_bytes: Ints
+
+
+class PreloadedObjects:
+    """The preloaded objects of all buckets, numbered in index order.
+
+    ``path(n)`` is the path in Pangu of the file whose size is ``file_sizes_bytes[n]``; paths ascend.
+    """
+
+    def __init__(
+        self, config: OssConfig, buckets: Sequence[PreloadedBucket] = (), path: Callable[[int], str] = str
+    ) -> None:
+        self._config = config
+        self._path = path
+        self.buckets = sorted(buckets, key=lambda bucket: bucket.name)
+        self._first_objects = [0, *accumulate(len(bucket.sizes_bytes) for bucket in self.buckets)]
+        self._sizes = sizes = np.concatenate([np.zeros(0, np.int64), *(bucket.sizes_bytes for bucket in self.buckets)])
+        # For each object: its first file, and its offset in that file.
+        self._files, self._offsets = np.zeros_like(sizes), np.zeros_like(sizes)
+        # For each shared file: its objects.
+        self._members: list[Ints] = []
+        self._max_small_bytes = min(config.small, config.client.part)
+        shared_sizes = self._lay_out_small(np.flatnonzero((sizes > 0) & (sizes <= self._max_small_bytes)))
+        part_sizes = self._lay_out_large(np.flatnonzero(sizes > self._max_small_bytes))
+        #: Shared files first, then the files of larger objects.
+        self.file_sizes_bytes: Ints = np.concatenate([shared_sizes, part_sizes])
+
+    def _lay_out_small(self, objects: Ints) -> Ints:
+        """Assign the objects to the servers in turn, each of which fills shared files. Returns the sizes of these."""
+        servers = self._config.servers
+        for server in range(min(servers, len(objects))):
+            written = objects[server::servers]
+            sizes = self._sizes[written]
+            files = (np.cumsum(sizes) - sizes) // self._config.shared_file
+            for members in np.split(written, np.flatnonzero(np.diff(files)) + 1):
+                self._files[members] = len(self._members)
+                self._offsets[members] = np.cumsum(self._sizes[members]) - self._sizes[members]
+                self._members.append(members)
+        return np.array([self._sizes[members].sum() for members in self._members], dtype=np.int64)
+
+    def _lay_out_large(self, objects: Ints) -> Ints:
+        """Give each part of the objects its own file. Returns the sizes of these."""
+        sizes, part_bytes = self._sizes[objects], self._config.client.part
+        parts = -(-sizes // part_bytes)
+        ends = np.cumsum(parts)
+        self._files[objects] = len(self._members) + ends - parts
+        file_sizes = np.full(int(parts.sum()), part_bytes, dtype=np.int64)
+        file_sizes[ends - 1] = sizes - (parts - 1) * part_bytes
+        return file_sizes
+
+    def tables(self) -> list[ComputedTable]:
+        """The initial rows of the index, for the tables that have any."""
+        tables = (
+            (BUCKETS, len(self.buckets), lambda number: (self.buckets[number].name,), _bucket_row),
+            (FILES, len(self._members), lambda number: (self._path(number),), self._file_row),
+            (OBJECTS, len(self._sizes), self._row_key, self._object_row),
+        )
+        return [ComputedTable(name, count, key, row) for name, count, key, row in tables if count]
+
+    def content(self, bucket: str, key: str) -> Content | None:
+        """The content that an object has at time 0; None if there is no such object."""
+        for first, candidate in zip(self._first_objects, self.buckets, strict=False):
+            if candidate.name == bucket:
+                number = _position(key, len(candidate.sizes_bytes), candidate.key)
+                return None if number is None else joined(map(_content, self._pieces(first + number)))
+        return None
+
+    def file_size_bytes(self, path: str) -> int:
+        """The size of a preloaded file; 0 for any other file."""
+        file = _position(path, len(self.file_sizes_bytes), self._path)
+        return 0 if file is None else int(self.file_sizes_bytes[file])
+
+    def records(self, path: str) -> list[Extent]:
+        """The records of a preloaded shared file, as a server would have appended them."""
+        file = _position(path, len(self._members), self._path)
+        assert file is not None, f"{path} is a preloaded shared file"
+        records = []
+        for number in self._members[file].tolist():
+            (piece,) = self._pieces(number)
+            ((size_bytes, value),) = to_records(_content(piece), piece.size_bytes, self._row_key(number))
+            records.append(Extent(DATASET, number, 0, size_bytes, value))
+        return records
+
+    def _pieces(self, number: int) -> tuple[Piece, ...]:
+        size_bytes, first = int(self._sizes[number]), int(self._files[number])
+        if 0 < size_bytes <= self._max_small_bytes:
+            path = self._path(first)
+            return (Piece(path, int(self._offsets[number]), size_bytes, size_bytes, True, path),)
+        files = range(first, first - (-size_bytes // self._config.client.part))
+        parts = [(self._path(file), int(self.file_sizes_bytes[file])) for file in files]
+        return tuple([Piece(path, 0, part_bytes, self._config.block, False, path) for path, part_bytes in parts])
+
+    def _row_key(self, number: int) -> RowKey:
+        bucket = bisect_right(self._first_objects, number) - 1
+        return row_key(path_of(_bucket_id(bucket), self.buckets[bucket].key(number - self._first_objects[bucket])))
+
+    def _object_row(self, number: int) -> Row:
+        pieces = self._pieces(number)
+        etags = [etag_of(_content(piece)) for piece in pieces] or [etag_of(())]
+        etag = etags[0] if len(etags) == 1 else etag_of_parts(etags)
+        version = Version(NULL, 0, etag, int(self._sizes[number]), pieces, origin=_ORIGIN, sequence=1)
+        return {STAMP: _ORIGIN, CURRENT: encoded(version)}
+
+    def _file_row(self, number: int) -> Row:
+        return {"size": int(self.file_sizes_bytes[number]), "deleted": 0}
+
+
+def _bucket_id(number: int) -> str:
+    """Ids ascend with the numbers, so that the objects of all buckets are in index order."""
+    return f"p{number:06}"
+
+
+def _bucket_row(number: int) -> Row:
+    return {"id": _bucket_id(number), "versioning": "", "created": 0}
+
+
+def _content(piece: Piece) -> Content:
+    return (Run(piece.source, piece.offset_bytes, piece.size_bytes),)
+
+
+def _position(name: str, count: int, name_at: Callable[[int], str]) -> int | None:
+    """The position of a name among ``count`` ascending names; None if it is not among them."""
+    position = bisect_left(range(count), name, key=name_at)
+    return position if position < count and name_at(position) == name else None
