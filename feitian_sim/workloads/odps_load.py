@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.kernel.data_files import open_text
 from feitian_sim.services.odps.errors import OdpsError
-from feitian_sim.services.odps.facts import AnswerRead
+from feitian_sim.services.odps.facts import AnswerRead, SetupStatement
 from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql import SqlError
 from feitian_sim.services.odps.sql.statements import tokens_of
@@ -37,6 +37,15 @@ def statements_of(text: str) -> Iterator[tuple[str, str]]:
             yield named.group(1) if named else str(number), piece.strip()
 
 
+def _is_setup(text: str) -> bool:
+    """Whether a statement creates a table without running a query."""
+    try:
+        words = [token.token_type.name for token in tokens_of(text)]
+    except SqlError:
+        return False
+    return words[:1] == ["CREATE"] and "SELECT" not in words
+
+
 class QueryClients:
     """One load: its clients, and the statements that they share."""
 
@@ -52,6 +61,9 @@ class QueryClients:
         self._sim: Simulation = context.sim
         self._cell = context.cell(OdpsCell)
         self._statements = list(config.queries.items()) if config.file is None else self._read(context, config.file)
+        for name, text in self._statements:
+            if _is_setup(text):
+                self._sim.emit(SetupStatement(self.name, name))
         self._draws = context.stream(self.name, "statements", "choice")
         workers = config.client_count(len(context.datacenter.machines)) or 1
         self._clients = [

@@ -1,62 +1,98 @@
-"""Metrics of loads of YCSB: what their operations on tables took."""
+"""Metrics of loads of YCSB: availability, latency and throughput of their operations, without the loading phase."""
 
 from __future__ import annotations
 
+from functools import partial
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted
-
-_OPERATION = "ots.operation"
-_OPS = {
-    "read": "reads of one record",
-    "update": "updates of one record",
-    "insert": "insertions of a record",
-    "scan": "scans",
-    "modify": "reads of a record with the update that follows",
-}
-
-_latency = lasted(_OPERATION, settled=True, error="")
+from feitian_sim.kernel.metric import Durations, Metric, Tables
+from feitian_sim.runtime.load_requests import LoadRequests, measured
 
 
-def _per_s(tables: Tables) -> Measured:
-    found = _latency(tables)
-    return None if found is None else tables.per_s(len(found.ended))
+def _requests(tables: Tables) -> LoadRequests | None:
+    return LoadRequests.of(tables, "ots.operation", lambda _: True, min_overdue_s=1.0)
 
 
-def _failed(tables: Tables) -> Measured:
-    ended = tables.settled(_OPERATION)
-    return float(np.sum(ended["error"] != "")) if ended else None
+_measured = partial(measured, _requests)
+
+
+def _of_op(op: str, requests: LoadRequests) -> Durations | None:
+    return requests.latency(requests.with_op(op))
+
+
+def _latency(op: str, what: str, *headline: str) -> Metric:
+    return Metric(
+        f"ots.{op}_latency_s",
+        "s",
+        f"As ots.latency_s, of {what} alone.",
+        _measured(partial(_of_op, op)),
+        label=f"OTS {op} latency",
+        category="duration",
+        better="lower",
+        headline=headline or False,
+        statistics=True,
+    )
 
 
 YCSB_METRICS: tuple[Metric, ...] = (
     Metric(
+        "ots.available_ratio",
+        "ratio",
+        "Share of the time after the warm-up for which the most recent operation of a ycsb load did not fail, was not "
+        "dropped, and did not hang until the end of the run: for over 1 s and ten times the median latency "
+        "(ots.operation). Source: as oss.available_ratio.",
+        _measured(LoadRequests.availability),
+        label="OTS availability",
+        category="share",
+        better="higher",
+        headline=True,
+    ),
+    _latency("read", "reads of one record", "p99"),
+    _latency("update", "updates of one record", "p99"),
+    Metric(
+        "ots.longest_pause_s",
+        "s",
+        "Longest time after the warm-up from the start of an operation until the next success of any operation of its "
+        "ycsb load (ots.operation).",
+        _measured(LoadRequests.longest_pause_s),
+        label="OTS longest pause",
+        category="duration",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
         "ots.operations_per_s",
         "1/s",
         "Operations of ycsb loads that succeeded, over the time after the warm-up (ots.operation).",
-        _per_s,
+        _measured(lambda requests: requests.tables.per_s(float(np.sum(requests.answered)))),
+        label="OTS operation rate",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "ots.operations_failed_count",
         "",
-        "Operations of ycsb loads that ended with an error after the warm-up (ots.operation).",
-        _failed,
+        "Operations of ycsb loads after the warm-up that ended with an error or were dropped (ots.operation, "
+        "workloads.dropped).",
+        _measured(lambda requests: float(np.sum(requests.failed))),
+        label="OTS failed operations",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "ots.latency_s",
         "s",
-        "Time from begin to end of each operation of ycsb loads that succeeded after the warm-up, retries included "
-        "(ots.operation). One that had not ended counts with the time until the end of the run.",
-        _latency,
+        "Time from start to end of each operation of ycsb loads after the warm-up, retries included (ots.operation). One "
+        "that had not ended counts with the time until the end of the run. One that failed or was dropped counts as "
+        "open, and as at least as slow as the slowest that succeeded.",
+        _measured(lambda requests: requests.latency(np.ones_like(requests.failed))),
+        label="OTS operation latency",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
-    *(
-        Metric(
-            f"ots.{op}_latency_s",
-            "s",
-            f"As ots.latency_s, of {what} alone.",
-            lasted(_OPERATION, "start_s", op, settled=True, error="", op=op),
-            statistics=True,
-        )
-        for op, what in _OPS.items()
-    ),
+    _latency("insert", "insertions of a record"),
+    _latency("scan", "scans"),
+    _latency("modify", "reads of a record with the update that follows"),
 )

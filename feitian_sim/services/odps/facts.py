@@ -18,6 +18,14 @@ class StatementEnded(Fact):
     error: str
 
 
+@fact("odps.setup_statement", canonical=False)
+class SetupStatement(Fact):
+    """A statement of a load only creates a table. The metrics of latency and throughput leave it out."""
+
+    load: str
+    name: str
+
+
 @fact("odps.answer", canonical=False)
 class AnswerRead(Fact):
     """The answer of a statement as its client has it, in the form of a CSV file. ``rows``: how many it has."""

@@ -1,77 +1,153 @@
-"""Metrics of ODPS: how long queries take, what fails, and what waits for its project's quota."""
+"""Metrics of ODPS: how long the statements of loads take, what fails, and what waits for its project's quota."""
 
 from __future__ import annotations
 
+from functools import partial
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted
+from feitian_sim.kernel.metric import AtLeast, Durations, Measured, Metric, Tables
+from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.services.odps.errors import FAILED, TIMEOUT
 
 _STATEMENT, _BEGUN, _PROJECTS = "odps.statement", "odps.query_begun", "odps.projects"
 
 
-def _per_hour(tables: Tables) -> Measured:
-    found = tables.settled(_STATEMENT, error="")
-    return 3600 * tables.per_s(len(found["time_s"])) if found else None
+def _statements(tables: Tables) -> LoadRequests | None:
+    """The statements of loads, without those that only create a table."""
+    columns = (tables.column("odps.setup_statement", name).tolist() for name in ("load", "name"))
+    setup = dict.fromkeys(zip(*columns, strict=True))
+    return LoadRequests.of(
+        tables,
+        _STATEMENT,
+        lambda code: code in (FAILED, TIMEOUT),
+        min_overdue_s=30.0,
+        op_column="name",
+        is_setup=lambda load, name: (load, name) in setup,
+    )
+
+
+_measured = partial(measured, _statements)
+
+
+def _latency(statements: LoadRequests) -> Durations | None:
+    return statements.latency(statements.succeeded() | ~statements.answered)
 
 
 def _failed(tables: Tables) -> Measured:
-    found = tables.settled(_STATEMENT)
-    return float(np.count_nonzero(found["error"].astype(str) != "")) if found else None
+    found, statements = tables.settled(_STATEMENT), _statements(tables)
+    if not found and statements is None:
+        return None
+    dropped = 0 if statements is None else np.count_nonzero(statements.op == "")
+    return float(dropped + (np.count_nonzero(found["error"] != "") if found else 0))
 
 
 def _waited(tables: Tables) -> Measured:
-    found = tables.settled(_BEGUN)
-    return found["waited_s"] if found else None
+    return tables.durations(tables.settled(_BEGUN).get("waited_s"), _BEGUN)
 
 
 def _read(tables: Tables) -> Measured:
     found = tables.settled(_BEGUN)
-    return float(found["input_bytes"].sum()) if found else None
+    if not found:
+        return None
+    read_bytes = float(found["input_bytes"].sum())
+    return AtLeast(read_bytes) if tables.count("run.unfinished", ends_as=_BEGUN) else read_bytes
 
 
 def _stored(tables: Tables) -> Measured:
     found = tables.columns(_PROJECTS)
     if not found:
         return None
-    last = found["time_s"] == found["time_s"][-1]
-    return float(found["size_bytes"][last].sum())
+    # The last sample of each project: two samples can have the same time.
+    return float(sum(tables.lookup(_PROJECTS, "project", "size_bytes").values()))
 
 
 METRICS: tuple[Metric, ...] = (
     Metric(
-        "odps.statements_per_hour",
-        "1/h",
-        "Statements that clients have had answered without an error, over the time after the warm-up (odps.statement).",
-        _per_hour,
+        "odps.available_ratio",
+        "ratio",
+        "Share of the time after the warm-up for which the most recent statement of a load did not fail by the "
+        "platform's fault, was not dropped, and did not hang until the end of the run: for over 30 s and ten times its "
+        "median time, or for 5 minutes if it never ended before (odps.statement). Source: as oss.available_ratio.",
+        _measured(LoadRequests.availability),
+        label="ODPS availability",
+        category="share",
+        better="higher",
+        headline=True,
     ),
     Metric(
         "odps.statement_s",
         "s",
-        "Time from sending a statement until its client has read the whole answer, after the warm-up (odps.statement). "
-        "One that had not ended counts with the time until the end of the run.",
-        lasted(_STATEMENT, settled=True, error=""),
+        "Time from sending a statement until its client has read the whole answer, after the warm-up (odps.statement); "
+        "without wrong statements and those that only create a table. One that had not ended counts with the time until "
+        "the end of the run. One that failed by the platform's fault or was dropped counts as open, and as at least as "
+        "slow as the slowest that succeeded.",
+        _measured(_latency),
+        label="ODPS statement time",
+        category="duration",
+        better="lower",
+        headline=("p95",),
         statistics=True,
         tail=True,
     ),
     Metric(
+        "odps.statements_per_hour",
+        "1/h",
+        "Statements of loads that were answered without an error, over the time after the warm-up (odps.statement); "
+        "without those that only create a table.",
+        _measured(lambda statements: 3600 * statements.tables.per_s(float(np.sum(statements.succeeded())))),
+        label="ODPS statement rate",
+        category="rate",
+        better="higher",
+        headline=True,
+    ),
+    Metric(
+        "odps.longest_pause_s",
+        "s",
+        "Longest time after the warm-up from sending a statement until the next answer to any statement of its load "
+        "(odps.statement).",
+        _measured(LoadRequests.longest_pause_s),
+        label="ODPS longest pause",
+        category="duration",
+        better="lower",
+    ),
+    Metric(
         "odps.failed_statements",
         "",
-        "Statements after the warm-up that ended with an error, wrong ones included (odps.statement).",
+        "Statements after the warm-up that were dropped or ended with an error, wrong ones included (odps.statement, "
+        "workloads.dropped).",
         _failed,
+        label="ODPS failed statements",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "odps.quota_wait_s",
         "s",
         "Time that queries have waited for others of their project before their jobs began, after the warm-up "
-        "(odps.query_begun). The wait for resources of Fuxi comes after it.",
+        "(odps.query_begun). One that still waits counts with the time until the end of the run. The wait for resources "
+        "of Fuxi comes after it.",
         _waited,
+        label="ODPS quota wait",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
         "odps.read_bytes",
         "B",
-        "Bytes of tables that the queries begun after the warm-up had to read (odps.query_begun).",
+        "Bytes of tables that the queries begun after the warm-up had to read (odps.query_begun); a lower bound if "
+        "queries still wait for their project's quota.",
         _read,
+        label="ODPS query input",
+        category="total",
     ),
-    Metric("odps.stored_bytes", "B", "Bytes in the tables of all projects at the end (odps.projects).", _stored),
+    Metric(
+        "odps.stored_bytes",
+        "B",
+        "Bytes in the tables of all projects at the end (odps.projects).",
+        _stored,
+        label="ODPS table size",
+        category="level",
+    ),
 )

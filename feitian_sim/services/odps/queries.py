@@ -75,6 +75,11 @@ class Queries:
         """Queries that wait for others of their project."""
         return sum(len(queue) for queue in self._waiting.values())
 
+    def waiting_since_ns(self) -> list[int]:
+        """For each query that waits for others of its project, when it was accepted."""
+        queries = self._log.all(Query)
+        return [queries[query_id].began_ns for queue in self._waiting.values() for query_id in queue]
+
     def counts(self, project: str) -> tuple[int, int]:
         """The queries of a project that wait, and those that run."""
         return len(self._waiting[project]), len(self._running[project])

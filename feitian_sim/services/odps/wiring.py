@@ -10,6 +10,7 @@ import pyarrow as pa
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.unfinished import Unfinished
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.pangu.wiring import PanguCell
@@ -17,7 +18,7 @@ from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.odps.client import OdpsClient
 from feitian_sim.services.odps.compiler import Compiler
 from feitian_sim.services.odps.config import OdpsConfig
-from feitian_sim.services.odps.facts import ProjectSampled, TableTold
+from feitian_sim.services.odps.facts import ProjectSampled, QueryBegun, TableTold
 from feitian_sim.services.odps.master import ELECTION, SERVICE, MasterParts, OdpsMaster
 from feitian_sim.services.odps.ports import FIRST_CLIENT_PORT, MASTER_ROLE
 from feitian_sim.services.odps.queries import FOLDER, QueryParts
@@ -61,6 +62,7 @@ class OdpsCell:
         self._waiting: list[Callable[[], object]] | None = []
         context.at_start.append(lambda: sim.process(self._load()))
         sim.probes.append(self._sample)
+        sim.final_probes.append(self._emit_waiting)
 
     # The tables of the scenario
 
@@ -152,6 +154,12 @@ class OdpsCell:
             for project in self.config.projects:
                 waiting, running = term.queries.counts(project)
                 self._sim.emit(ProjectSampled(project, waiting, running, term.warehouse.size_bytes(project)))
+
+    def _emit_waiting(self) -> None:
+        """Report the queries that still wait for their project's quota at the end of the run."""
+        term = next((master.term for master in self.masters if master.term is not None), None)
+        for began_ns in term.queries.waiting_since_ns() if term is not None else ():
+            self._sim.emit(Unfinished(QueryBegun.kind, "wait", "", began_ns, 1))
 
 
 def _told(table: Table, partitions: Iterable[Partition], contents: Mapping[str, Any]) -> TableTold:

@@ -1,75 +1,81 @@
-"""Metrics of the object store: latency, throughput, errors and space."""
+"""Metrics of the object store: availability, latency, throughput and errors of the loads' requests, and space.
+
+Set-up (requests about buckets, initial objects) and the requests of other services are not counted.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from functools import partial
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted, rows
-from feitian_sim.services.oss.errors import INTERNAL_ERROR, REQUEST_TIMEOUT, SERVICE_UNAVAILABLE
+from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, ratio
+from feitian_sim.runtime.load_requests import LoadRequests, measured
+from feitian_sim.services.oss.errors import (
+    ACCESS_DENIED,
+    INTERNAL_ERROR,
+    NO_SUCH_KEY,
+    NOT_MODIFIED,
+    REQUEST_TIMEOUT,
+    SERVICE_UNAVAILABLE,
+)
 
 _OPERATION, _SPACE = "oss.operation", "oss.space"
 #: Objects up to this size are small in the metrics (oss.small decides how they are stored).
 _SMALL_BYTES = 1 << 20
-#: Errors that are the service's fault, and the windows over which their share is taken.
-_FAULTS = (INTERNAL_ERROR, REQUEST_TIMEOUT, SERVICE_UNAVAILABLE)
-_WINDOW_S = 300.0
+#: Errors that are the platform's fault. A load is denied access when its capability could not be renewed.
+_FAILURES = (INTERNAL_ERROR, REQUEST_TIMEOUT, SERVICE_UNAVAILABLE, ACCESS_DENIED)
+#: Codes that are the regular answer to a correct request.
+_ANSWERS = ("", NO_SUCH_KEY, NOT_MODIFIED)
+_SETUP = ("create-bucket", "set-versioning", "delete-bucket")
 
 
-def _by_size(op: str, is_small: bool) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
-        found = tables.settled(_OPERATION, op=op, error="")
-        if not found:
-            return None
-        chosen = (found["size_bytes"] <= _SMALL_BYTES) == is_small
-        return found["time_s"][chosen] - found["start_s"][chosen] if chosen.any() else None
-
-    return measured
+def _requests(tables: Tables) -> LoadRequests | None:
+    return LoadRequests.of(
+        tables, _OPERATION, lambda code: code in _FAILURES, min_overdue_s=1.0, is_setup=lambda _, op: op in _SETUP
+    )
 
 
-def _per_s(tables: Tables) -> Measured:
-    found = tables.settled(_OPERATION, error="")
-    return tables.per_s(len(found["time_s"])) if found else None
+_measured = partial(measured, _requests)
 
 
-def _moved_per_s(op: str) -> Callable[[Tables], Measured]:
-    def measured(tables: Tables) -> Measured:
-        found = tables.settled(_OPERATION, op=op, error="")
-        return tables.per_s(float(np.sum(found["size_bytes"]))) if found else None
-
-    return measured
+def _regular(requests: LoadRequests) -> int:
+    return int(np.sum(requests.where("error", lambda errors: np.isin(errors.astype(str), _ANSWERS))))
 
 
-def _errors(tables: Tables) -> Measured:
-    found = tables.settled(_OPERATION)
-    return float(np.sum(found["error"] != "")) if found else None
+def _moved_per_s(op: str, requests: LoadRequests) -> float:
+    facts = requests.facts
+    moved = facts["size_bytes"][(facts["op"] == op) & (facts["error"] == "")] if facts else ()
+    return requests.tables.per_s(float(np.sum(moved)))
 
 
-def _available(tables: Tables) -> Measured:
-    found = tables.settled(_OPERATION)
-    if not found:
-        return None
-    window = (found["time_s"] // _WINDOW_S).astype(np.int64)
-    failed = np.isin(found["error"].astype(str), _FAULTS)
-    counts = np.bincount(window)
-    return float(1 - np.mean((np.bincount(window, failed) / np.maximum(counts, 1))[counts > 0]))
+def _of_op(op: str, requests: LoadRequests) -> Durations | None:
+    return requests.latency(requests.with_op(op) & (requests.succeeded() | ~requests.answered))
+
+
+def _of_size(op: str, is_small: bool, requests: LoadRequests) -> Durations | None:
+    of_op = requests.with_op(op)
+    served = (
+        of_op & requests.succeeded() & requests.where("size_bytes", lambda sizes: (sizes <= _SMALL_BYTES) == is_small)
+    )
+    of_loads = np.isin(requests.load.astype(str), list(dict.fromkeys(requests.load[served].tolist())))
+    return requests.latency(served | (of_op & of_loads & (requests.failed | requests.overdue())))
 
 
 def _last_space(tables: Tables) -> Measured:
-    samples = rows(tables.columns(_SPACE))
-    if not samples or not samples["living_bytes"][-1]:
-        return None
-    return float(samples["stored_bytes"][-1] / samples["living_bytes"][-1])
+    return ratio(tables.last(_SPACE, "stored_bytes") or 0.0, tables.last(_SPACE, "living_bytes") or 0.0)
 
 
-def _latency(op: str, what: str) -> Metric:
+def _latency(op: str, what: str, *headline: str) -> Metric:
     return Metric(
         f"oss.{op}_latency_s",
         "s",
-        f"Time from the begin to the end of each successful {what} after the warm-up, tries and parts included "
-        f"(oss.operation with op={op}). One that had not ended counts with the time until the end of the run.",
-        lasted(_OPERATION, "start_s", op, settled=True, op=op, error=""),
+        f"As oss.latency_s, of each {what} (oss.operation with op={op}), without answers such as NoSuchKey.",
+        _measured(partial(_of_op, op)),
+        label=f"OSS {op.upper()} latency",
+        category="duration",
+        better="lower",
+        headline=headline or False,
         statistics=True,
         tail=True,
     )
@@ -79,17 +85,43 @@ def _latency_by_size(op: str, size: str, sizes: str) -> Metric:
     return Metric(
         f"oss.{op}_{size}_latency_s",
         "s",
-        f"As oss.{op}_latency_s, of objects {sizes} 1 MiB; only of those that had ended.",
-        _by_size(op, size == "small"),
+        f"As oss.{op}_latency_s, of objects {sizes} 1 MiB. A failed or overdue request counts for each size of which its "
+        "load has objects.",
+        _measured(partial(_of_size, op, size == "small")),
+        label=f"OSS {op.upper()} latency, {size} objects",
+        category="duration",
+        better="lower",
         statistics=True,
     )
 
 
 METRICS: tuple[Metric, ...] = (
-    _latency("put", "write of an object"),
+    Metric(
+        "oss.available_ratio",
+        "ratio",
+        "Share of the time after the warm-up for which the most recent request of a load did not fail (see "
+        "oss.errors_count) and did not hang until the end of the run: for over 1 s and ten times the median latency. "
+        'Source: user-uptime, Hauer et al., "Meaningful Availability", NSDI 2020.',
+        _measured(LoadRequests.availability),
+        label="OSS availability",
+        category="share",
+        better="higher",
+        headline=True,
+    ),
+    _latency("get", "read of an object", "p99"),
+    _latency("put", "write of an object", "p99"),
+    Metric(
+        "oss.longest_pause_s",
+        "s",
+        "Longest time after the warm-up from a request until the next answer to any request of its load (oss.operation).",
+        _measured(LoadRequests.longest_pause_s),
+        label="OSS longest pause",
+        category="duration",
+        better="lower",
+        headline=True,
+    ),
     _latency_by_size("put", "small", "up to"),
     _latency_by_size("put", "large", "above"),
-    _latency("get", "read of an object"),
     _latency_by_size("get", "small", "up to"),
     _latency_by_size("get", "large", "above"),
     _latency("delete", "deletion of an object"),
@@ -97,44 +129,62 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "oss.latency_s",
         "s",
-        "Time from the begin to the end of each operation after the warm-up, whether it succeeded or not "
-        "(oss.operation). Its largest value is the longest pause that a client had.",
-        lasted(_OPERATION, "start_s", settled=True),
+        "Time from the start to the end of each request of a load after the warm-up, retries and parts included "
+        "(oss.operation). One that had not ended counts with the time until the end of the run. One that failed or was "
+        "dropped counts as open, and as at least as slow as the slowest that was answered.",
+        _measured(lambda requests: requests.latency(np.ones_like(requests.failed))),
+        label="OSS request latency",
+        category="duration",
+        better="lower",
         statistics=True,
         tail=True,
     ),
     Metric(
         "oss.operations_per_s",
         "1/s",
-        "Successful operations over the time after the warm-up (oss.operation).",
-        _per_s,
+        "Successful requests of loads, over the time after the warm-up (oss.operation). NoSuchKey and NotModified are "
+        "successful answers.",
+        _measured(lambda requests: requests.tables.per_s(_regular(requests))),
+        label="OSS request rate",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "oss.written_bytes_per_s",
         "B/s",
-        "Bytes of the objects that were written, over the time after the warm-up (oss.operation with op=put).",
-        _moved_per_s("put"),
+        "Bytes of the objects that loads wrote, over the time after the warm-up (oss.operation with op=put).",
+        _measured(partial(_moved_per_s, "put")),
+        label="OSS write throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "oss.read_bytes_per_s",
         "B/s",
-        "Bytes of the objects that were read, over the time after the warm-up (oss.operation with op=get).",
-        _moved_per_s("get"),
+        "Bytes of the objects that loads read, over the time after the warm-up (oss.operation with op=get).",
+        _measured(partial(_moved_per_s, "get")),
+        label="OSS read throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "oss.errors_count",
         "",
-        "Operations that ended with an error after the warm-up, refusals such as NoSuchKey included (oss.operation). The "
-        "table oss.errors has them by code.",
-        _errors,
+        f"Requests of loads after the warm-up that were dropped, or ended with one of {', '.join(_FAILURES)} "
+        "(oss.operation, workloads.dropped). The table oss.errors has all codes.",
+        _measured(lambda requests: float(np.sum(requests.failed))),
+        label="OSS failed requests",
+        category="failure",
+        better="lower",
     ),
     Metric(
-        "oss.available_ratio",
+        "oss.rejected_count",
         "",
-        "One less the share of operations that failed by the service's fault (InternalError, RequestTimeout, "
-        "ServiceUnavailable), as the mean over the windows of 5 minutes that had operations, after the warm-up. Source: "
-        "the service level agreement of Alibaba Cloud OSS.",
-        _available,
+        "Requests of loads after the warm-up that were rejected as wrong or conflicting, for example with "
+        "PreconditionFailed (oss.operation); without NoSuchKey and NotModified.",
+        _measured(lambda requests: float(np.sum(requests.answered)) - _regular(requests)),
+        label="OSS rejected requests",
+        category="total",
     ),
     Metric(
         "oss.stored_ratio",
@@ -142,5 +192,8 @@ METRICS: tuple[Metric, ...] = (
         "Bytes in the files of the store over the bytes that belong to objects, at the end of the run (oss.space); "
         "without the replicas.",
         _last_space,
+        label="OSS space amplification",
+        category="level",
+        better="lower",
     ),
 )

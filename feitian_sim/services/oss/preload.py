@@ -22,6 +22,7 @@ from feitian_sim.services.oss.content import Content, Run, etag_of, etag_of_part
 from feitian_sim.services.oss.index import BUCKETS, FILES, OBJECTS
 from feitian_sim.services.oss.names import RowKey, path_of, row_key
 from feitian_sim.services.oss.object_rows import CURRENT, NULL, STAMP, Piece, Version, encoded
+from feitian_sim.services.ots.keys import Key
 from feitian_sim.services.ots.partition.initial_rows import ComputedTable
 from feitian_sim.services.ots.rows import Row
 
@@ -89,7 +90,7 @@ class PreloadedObjects:
 
     def tables(self) -> list[ComputedTable]:
         """The initial rows of the index, for the tables that have any."""
-        tables = (
+        tables: tuple[tuple[str, int, Callable[[int], Key], Callable[[int], Row]], ...] = (
             (BUCKETS, len(self.buckets), lambda number: (self.buckets[number].name,), _bucket_row),
             (FILES, len(self._members), lambda number: (self._path(number),), self._file_row),
             (OBJECTS, len(self._sizes), self._row_key, self._object_row),
