@@ -8,6 +8,7 @@ while it lasts, or its subsystem reports at the end what is still open. Metrics 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from itertools import count
 
 from feitian_sim.kernel.facts import Fact, fact
@@ -53,6 +54,15 @@ class UnfinishedWork:
     def end(self, number: int) -> None:
         """An operation has ended, or the process that carried it out is dead. Ending it twice does no harm."""
         self._open.pop(number, None)
+
+    @contextmanager
+    def during(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
+        """Enter work of the platform for the time of a ``with`` block, which also ends when its process dies."""
+        number = self.begin(now_ns, ends_as, what)
+        try:
+            yield
+        finally:
+            self.end(number)
 
     def told(self) -> Iterator[Unfinished]:
         """The open operations, as facts."""

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, ratio, rows
+from feitian_sim.kernel.metric import Direction, Measured, Metric, Tables, ratio, rows
 
 
 def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
@@ -22,33 +22,74 @@ def _at_the_end(column: str, of: str = "") -> Callable[[Tables], Measured]:
     return measured
 
 
-_PACKING_METRICS = (
-    ("placed_count", "Instances that found a host", "placed", ""),
-    ("refused_count", "Instances for which no host had room", "refused", ""),
-    ("used_hosts_count", "Most hosts that had instances at a time", "most_used_hosts", ""),
-    ("cpu_ratio", "Share of the virtual processors that instances have", "sold_millicores", "millicores"),
-    ("memory_ratio", "Share of the memory that instances have", "sold_memory_bytes", "memory_bytes"),
-    ("gpu_ratio", "Share of the GPUs that instances have", "sold_gpu_thousandths", "gpu_thousandths"),
-    (
+def _metric(
+    name: str, label: str, better: Direction, what: str, column: str, of: str = "", *, headline: bool = False
+) -> Metric:
+    """A count, or with ``of`` a share."""
+    return Metric(
+        f"ecs.packing_{name}",
+        "ratio" if of else "",
+        f"{what}, at the end of an instance-packing load (ecs.packing: {column}{' / ' if of else ''}{of}).",
+        _at_the_end(column, of),
+        label=f"{label} in packing",
+        category="share" if of else "total",
+        better=better,
+        headline=headline,
+    )
+
+
+PACKING_METRICS: tuple[Metric, ...] = (
+    _metric("placed_count", "VMs placed", "higher", "Instances that found a host", "placed"),
+    _metric("refused_count", "VMs rejected", "lower", "Instances for which no host had room", "refused", headline=True),
+    _metric(
+        "used_hosts_count",
+        "peak hosts used",
+        "lower",
+        "Most hosts that had instances at a time",
+        "most_used_hosts",
+        headline=True,
+    ),
+    _metric(
+        "cpu_ratio",
+        "vCPUs allocated",
+        "higher",
+        "Share of the virtual processors that instances have",
+        "sold_millicores",
+        "millicores",
+        headline=True,
+    ),
+    _metric(
+        "memory_ratio",
+        "memory allocated",
+        "higher",
+        "Share of the memory that instances have",
+        "sold_memory_bytes",
+        "memory_bytes",
+    ),
+    _metric(
+        "gpu_ratio",
+        "GPUs allocated",
+        "higher",
+        "Share of the GPUs that instances have",
+        "sold_gpu_thousandths",
+        "gpu_thousandths",
+        headline=True,
+    ),
+    _metric(
         "stranded_cpu_ratio",
+        "vCPUs stranded",
+        "lower",
         "Fragmentation: share of the virtual processors that are free and that the next instance cannot use, as an "
         "expected value",
         "stranded_millicores",
         "millicores",
     ),
-    (
+    _metric(
         "stranded_gpu_ratio",
+        "GPUs stranded",
+        "lower",
         "Fragmentation: share of the GPUs that are free and that the next instance cannot use, as an expected value",
         "stranded_gpu_thousandths",
         "gpu_thousandths",
     ),
-)
-PACKING_METRICS: tuple[Metric, ...] = tuple(
-    Metric(
-        f"ecs.packing_{name}",
-        "",
-        f"{what}, at the end of an instance-packing load (ecs.packing: {column}{' / ' if of else ''}{of}).",
-        _at_the_end(column, of),
-    )
-    for name, what, column, of in _PACKING_METRICS
 )

@@ -17,9 +17,16 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.services.ecs import messages as m
-from feitian_sim.services.ecs.config import EcsClientConfig
+from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.errors import FORBIDDEN, NO_SNAPSHOT, TIMEOUT, EcsError
-from feitian_sim.services.ecs.facts import DiskMade, InstanceWanted, Operation, OperationBegan, SnapshotTaken
+from feitian_sim.services.ecs.facts import (
+    DiskMade,
+    InstanceRequested,
+    InstanceWanted,
+    Operation,
+    OperationBegan,
+    SnapshotTaken,
+)
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
@@ -37,7 +44,7 @@ class InstanceClient:
         sim: Simulation,
         endpoint: Endpoint,
         directory: LeaderDirectory,
-        config: EcsClientConfig,
+        config: EcsConfig,
         *,
         user: str,
         name: str,
@@ -46,7 +53,8 @@ class InstanceClient:
         self._sim = sim
         self._endpoint = endpoint
         self._finder = LeaderFinder(endpoint, directory)
-        self._config = config
+        self._config = config.client
+        self._flavours = config.flavours
         self.user = user
         self.name = name
         self.load = load
@@ -91,11 +99,21 @@ class InstanceClient:
         return name
 
     def _run(self, request: m.RunInstance, waits: bool) -> Generator[Any, Any, str]:
-        created: m.Created = yield from self.ask(request)
+        try:
+            created: m.Created = yield from self.ask(request)
+        except EcsError as error:
+            self._emit_requested(request, error.code)
+            raise
+        self._emit_requested(request, "")
         self._sim.trace(InstanceWanted, created.id, True)
         if waits:
             yield from self.ask(m.Describe(self.user, created.id, "running"))
         return created.id
+
+    def _emit_requested(self, request: m.RunInstance, error: str) -> None:
+        if self.load:
+            flavour = self._flavours.get(request.flavour)
+            self._sim.trace(InstanceRequested, self.load, 0 if flavour is None else flavour.cores, error)
 
     def change(self, instance: str, change: Literal["start", "stop", "reboot", "delete"], *, waits: bool = True) -> Steps:
         """Start, stop, restart or delete an instance."""
@@ -200,7 +218,7 @@ class InstanceClient:
     def _operation(self, op: str, steps: Steps) -> Steps:
         """Carry an operation out, and publish its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op, self.load or self.name)
+        number = unfinished.begin(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)
         self._sim.trace(OperationBegan, self.name, op)
         try:
             answer = yield from steps

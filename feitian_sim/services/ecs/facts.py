@@ -133,7 +133,7 @@ class Operation(Fact):
 
 @fact("ecs.sampled", canonical=False)
 class HostsSampled(Fact):
-    """The hosts at one instant: how many are there, and have instances; what they have, and what of it is sold.
+    """The hosts after each change and at each sample: how many there are, their capacity, and what of it is sold.
 
     ``cores`` are virtual processors, with oversubscription. ``stranded``: what is free on hosts where the next instance
     would find no room, on average over the sizes that were asked for.
@@ -152,9 +152,43 @@ class HostsSampled(Fact):
     largest_rack: int
     #: Instances that are to run, and for which no host has room.
     waiting: int
-    #: Thousandths of cores that instances could use now, and that their hosts do not have for them.
-    wanted_millicores: int
-    stolen_millicores: int
+
+
+@fact("ecs.cpu_time", canonical=False)
+class CpuTime(Fact):
+    """Running totals in core-seconds: the CPU time that all instances wanted, and the part they did not get."""
+
+    wanted_s: float
+    stolen_s: float
+
+
+@fact("ecs.instance_requested", canonical=False)
+class InstanceRequested(Fact):
+    """The request of a load for a new instance was accepted, or has failed with the code ``error``."""
+
+    load: str
+    cores: int
+    error: str
+
+
+@fact("ecs.disk_stalled", canonical=False)
+class DiskStalled(Fact):
+    """An instance has waited for a disk operation since ``start_ns``, long enough to count as a stall.
+
+    ``has_ended``: False if it was still waiting at the end of the run.
+    """
+
+    instance: str
+    start_ns: int
+    has_ended: bool
+
+
+@fact("ecs.host_reachability", canonical=False)
+class HostReachability(Fact):
+    """A running host was paused or cut off from most of the cluster, or that has ended. The master may not know yet."""
+
+    host: str
+    is_unreachable: bool
 
 
 # Details

@@ -3,58 +3,111 @@
 from __future__ import annotations
 
 import math
-from bisect import bisect_left
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from typing import Any
 
 import numpy as np
 
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
-from feitian_sim.kernel.metric import Durations, Floats, Measured, Metric, Tables, count, lasted, ratio, rows, total
-from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA
+from feitian_sim.kernel.intervals import Interval, lengths, merged
+from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, TIMEOUT
 
-_PLACED, _REFUSED, _SAMPLED, _MIGRATED = "ecs.instance_placed", "ecs.refused", "ecs.sampled", "ecs.migrated"
-#: An instance for which no host has room.
-_NO_ROOM = {"request": "RunInstance", "code": NO_STOCK}
+_REQUESTED, _SAMPLED, _MIGRATED = "ecs.instance_requested", "ecs.sampled", "ecs.migrated"
+_RUNNING, _DOWN, _DELETED = "ecs.instance_running", "ecs.instance_down", "ecs.instance_deleted"
+_REACHABILITY = "ecs.host_reachability"
 
 # Hosts
 
 
+def _integral(tables: Tables, column: str) -> float:
+    """The integral of a column of ecs.sampled over the time after the warm-up. Each row holds until the next."""
+    edges_s = np.append(tables.column(_SAMPLED, "time_s"), tables.duration_s)
+    return float(np.sum(tables.column(_SAMPLED, column) * np.diff(np.maximum(edges_s, tables.warmup_s))))
+
+
 def _share(part: str, whole: str) -> Callable[[Tables], Measured]:
-    """A column of the samples over another one, both added up after the warm-up."""
+    return lambda tables: ratio(_integral(tables, part), _integral(tables, whole))
 
-    def measured(tables: Tables) -> Measured:
-        sampled = tables.settled(_SAMPLED)
-        return ratio(float(np.sum(sampled[part])), float(np.sum(sampled[whole]))) if sampled else None
 
-    return measured
+def _stolen(tables: Tables) -> Measured:
+    return ratio(tables.growth("ecs.cpu_time", "stolen_s") or 0.0, tables.growth("ecs.cpu_time", "wanted_s") or 0.0)
 
 
 def _core_watts(tables: Tables) -> Measured:
-    sold, kwh = tables.settled(_SAMPLED).get("sold_cores", ()), energy_kwh(tables)
-    return None if kwh is None or not np.any(sold) else tables.per_s(kwh * JOULES_PER_KWH) / float(np.mean(sold))
+    kwh = energy_kwh(tables)
+    return None if kwh is None else ratio(kwh * JOULES_PER_KWH, _integral(tables, "sold_cores"))
 
 
 # Instances
 
 
+def _facts(tables: Tables, kind: str) -> Iterator[dict[str, Any]]:
+    """The facts of a kind, each as its values by column."""
+    columns = tables.columns(kind)
+    for values in zip(*(column.tolist() for column in columns.values()), strict=True):
+        yield dict(zip(columns, values, strict=True))
+
+
+def unreachable_hosts(tables: Tables) -> dict[str, list[Interval]]:
+    """When each host was running, but paused or cut off from most of the cluster."""
+    found: dict[str, list[Interval]] = {}
+    for change in _facts(tables, _REACHABILITY):
+        intervals = found.setdefault(change["host"], [])
+        if change["is_unreachable"]:
+            intervals.append((change["time_s"], math.inf))
+        else:
+            intervals[-1] = intervals[-1][0], change["time_s"]
+    return found
+
+
+def _outages_of(history: list[tuple[str, dict[str, Any]]], unreachable: dict[str, list[Interval]]) -> list[Interval]:
+    """The outages of one instance, from its facts in the order of time."""
+    found: list[Interval] = []
+    boot, host, since_s, is_down = 0, "", 0.0, False
+
+    def advance(until_s: float) -> None:
+        for start_s, end_s in [(since_s, until_s)] if is_down else unreachable.get(host, ()):
+            if start_s < until_s and end_s > since_s:
+                found.append((max(start_s, since_s), min(end_s, until_s)))
+
+    for kind, event in history:
+        # A host that was paused reports the end of a boot that has long been replaced.
+        if (kind == _DOWN and event.get("boot", boot) < boot) or (kind == _MIGRATED and (event["error"] or not host)):
+            continue
+        advance(event["time_s"])
+        since_s, is_down = event["time_s"], kind == _DOWN and event["why"] != "stopped"
+        host = event.get("host", "") if kind == _RUNNING else event["target"] if kind == _MIGRATED else ""
+        boot = event.get("boot", boot) if kind == _RUNNING else boot
+    advance(math.inf)
+    return merged(found)
+
+
 def outages(tables: Tables) -> tuple[Floats, Floats]:
-    """When instances ended that their users had not stopped, and when each ran again; infinity if it did not."""
-    down = tables.columns("ecs.instance_down")
-    if not down:
-        return np.zeros(0), np.zeros(0)
-    back: dict[str, list[float]] = {}
-    for kind in ("ecs.instance_running", "ecs.instance_deleted"):
-        names = tables.column(kind, "instance").astype(str).tolist()
-        for name, time_s in zip(names, tables.column(kind, "time_s").tolist(), strict=True):
-            back.setdefault(name, []).append(time_s)
-    began: dict[tuple[str, float], float] = {}
-    for name, why, time_s in zip(*(down[column].tolist() for column in ("instance", "why", "time_s")), strict=True):
-        later = sorted(back.get(str(name), ()))
-        place = bisect_left(later, time_s)
-        if str(why) != "stopped":
-            # One that ends again while it boots is still in the same outage.
-            began.setdefault((str(name), later[place] if place < len(later) else math.inf), time_s)
-    return np.array(list(began.values())), np.array([back_s for _, back_s in began])
+    """When each outage of an instance started and ended, in the order of the starts; infinity if it did not end.
+
+    An outage is a time in which an instance that its user has not stopped is down, or on an unreachable host.
+    """
+    unreachable = unreachable_hosts(tables)
+    histories: dict[str, list[tuple[str, dict[str, Any]]]] = {}
+    if unreachable or tables.count(_DOWN):
+        events = [(kind, event) for kind in (_MIGRATED, _DOWN, _RUNNING, _DELETED) for event in _facts(tables, kind)]
+        for kind, event in sorted(events, key=lambda pair: pair[1]["time_s"]):
+            histories.setdefault(event["instance"], []).append((kind, event))
+    found = sorted(outage for history in histories.values() for outage in _outages_of(history, unreachable))
+    return np.array([start_s for start_s, _ in found]), np.array([end_s for _, end_s in found])
+
+
+def _disk_stalls(tables: Tables) -> Measured:
+    waits: dict[str, list[Interval]] = {}
+    for stall in _facts(tables, "ecs.disk_stalled"):
+        end_s = stall["time_s"] if stall["has_ended"] else math.inf
+        waits.setdefault(stall["instance"], []).append((stall["start_s"], end_s))
+    return lengths([stall for intervals in waits.values() for stall in merged(intervals)], tables) if waits else None
+
+
+def _timeouts(tables: Tables) -> Measured:
+    return float(sum(1 for load in tables.settled("ecs.operation", error=TIMEOUT).get("load", ()) if load))
 
 
 def _starts(tables: Tables) -> Measured:
@@ -64,50 +117,80 @@ def _starts(tables: Tables) -> Measured:
 
 
 def _outages(tables: Tables) -> Measured:
-    began_s, back_s = outages(tables)
-    is_over = np.isfinite(back_s)
-    if not len(began_s):
-        return None
-    return Durations((back_s - began_s)[is_over], tables.duration_s - began_s[~is_over])
+    start_s, end_s = outages(tables)
+    return lengths(zip(start_s.tolist(), end_s.tolist(), strict=True), tables) if len(start_s) else None
 
 
 def _refused_cores(tables: Tables) -> Measured:
-    refused = tables.total(_REFUSED, "cores", **_NO_ROOM)
-    return ratio(refused, refused + tables.total(_PLACED, "cores", why="created"))
+    refused = tables.total(_REQUESTED, "cores", error=NO_STOCK)
+    return ratio(refused, refused + tables.total(_REQUESTED, "cores", error=""))
 
 
 def _paused(tables: Tables) -> Measured:
-    moved = rows(tables.columns(_MIGRATED), error="")
-    return moved["downtime_s"] if moved else None
+    downtime_s = tables.column(_MIGRATED, "downtime_s")
+    return downtime_s[downtime_s > 0] if np.any(downtime_s > 0) else None
 
 
 METRICS: tuple[Metric, ...] = (
     Metric(
-        "ecs.instances_count",
-        "",
-        "Instances that were made: placed for the first time (ecs.instance_placed: created).",
-        lambda tables: float(tables.count(_PLACED, why="created")),
+        "ecs.outage_s",
+        "s",
+        "How long an instance that its user had not stopped was unavailable: from its end (ecs.instance_down), or from "
+        "the fault that paused its host or cut it off (ecs.host_reachability), until its program ran on a reachable host "
+        "(ecs.instance_running) or it was stopped or deleted. One that did not recover counts until the end of the run. "
+        "Instances of databases and web applications count too. See also ecs.disk_stall_s and ecs.migration_downtime_s.",
+        _outages,
+        statistics=True,
+        label="VM outage",
+        category="failure",
+        better="lower",
+        headline=("p95", "max"),
     ),
     Metric(
-        "ecs.refused_count",
-        "",
-        "Requests for an instance that were refused because no host had room (ecs.refused: RunInstance with "
-        "OperationDenied.NoStock). A user who asks again counts again.",
-        lambda tables: float(tables.count(_REFUSED, **_NO_ROOM)),
+        "ecs.disk_stall_s",
+        "s",
+        "How long a running instance waited for its disks without interruption, in operations that took at least 1 s "
+        "(ecs.disk_stalled). If the instance ends meanwhile, the rest is in ecs.outage_s. A stall that had not ended "
+        "counts until the end of the run, as a lower bound. Instances of databases and web applications count too.",
+        _disk_stalls,
+        statistics=True,
+        label="VM disk stall",
+        category="failure",
+        better="lower",
+        headline=("max",),
     ),
     Metric(
-        "ecs.over_quota_count",
+        "ecs.flushed_lost_count",
         "",
-        "Requests that were refused because their user would have more than ecs.quota allows (ecs.refused with "
-        "QuotaExceed.ElasticQuota). A user who asks again counts again.",
-        lambda tables: float(tables.count(_REFUSED, code=QUOTA)),
+        "Blocks that an instance had flushed to its disk, and did not find there when it ran again (ecs.disk_compared: "
+        "lost). Instances with the program `load` look for them, if they have disk_writes.",
+        total("ecs.disk_compared", "lost"),
+        label="flushed VM disk blocks lost",
+        category="loss",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "ecs.refused_cores_ratio",
-        "",
+        "ratio",
         "Virtual processors of the instances that were refused because no host had room, as a share of all that were "
-        "asked for (cores of ecs.refused and ecs.instance_placed).",
+        "requested by loads (ecs.instance_requested).",
         _refused_cores,
+        label="vCPUs rejected",
+        category="share",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "ecs.migration_downtime_s",
+        "s",
+        "How long a live migration paused its instance (ecs.migrated: downtime_s), also one that failed afterwards.",
+        _paused,
+        statistics=True,
+        label="VM migration downtime",
+        category="duration",
+        better="lower",
+        headline=("p95",),
     ),
     Metric(
         "ecs.start_s",
@@ -117,70 +200,52 @@ METRICS: tuple[Metric, ...] = (
         "ace.start_s.",
         _starts,
         statistics=True,
-    ),
-    Metric(
-        "ecs.outage_s",
-        "s",
-        "How long users were without an instance that they had not stopped: from its end (ecs.instance_down) until its "
-        "program ran again (ecs.instance_running), or the instance was deleted. One that did not run again counts until "
-        "the end of the run. Pauses of live migrations are in ecs.migration_downtime_s.",
-        _outages,
-        statistics=True,
-    ),
-    Metric(
-        "ecs.flushed_lost_count",
-        "",
-        "Blocks that an instance had flushed to its disk, and did not find there when it ran again (ecs.disk_compared: "
-        "lost). Instances with the program `load` look for them, if they have disk_writes.",
-        total("ecs.disk_compared", "lost"),
+        label="VM start time",
+        category="duration",
+        better="lower",
+        headline=("p95",),
     ),
     Metric(
         "ecs.used_hosts_ratio",
-        "",
+        "ratio",
         "Mean share of the hosts that have instances, after the warm-up (ecs.sampled: used_hosts / hosts).",
         _share("used_hosts", "hosts"),
-    ),
-    Metric(
-        "ecs.sold_cores_ratio",
-        "",
-        "Mean share of the hosts' virtual processors that instances have, after the warm-up (ecs.sampled: sold_cores / "
-        "cores). Virtual processors are cores times ecs.hosts.oversubscription.",
-        _share("sold_cores", "cores"),
-    ),
-    Metric(
-        "ecs.sold_memory_ratio",
-        "",
-        "Mean share of the hosts' memory that instances have, after the warm-up (ecs.sampled: sold_memory_bytes / "
-        "memory_bytes).",
-        _share("sold_memory_bytes", "memory_bytes"),
+        label="ECS hosts in use",
+        category="share",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "ecs.stranded_cores_ratio",
-        "",
+        "ratio",
         "Fragmentation: mean share of the hosts' virtual processors that are free, but on hosts where the next instance "
         "finds no room, after the warm-up (ecs.sampled: stranded_cores / cores). The next instance has any of the sizes "
         "that were asked for, by their frequency. Source: the definition of USENIX ATC 2023, Beware of Fragmentation.",
         _share("stranded_cores", "cores"),
+        label="stranded vCPUs",
+        category="share",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "ecs.stranded_memory_ratio",
-        "",
+        "ratio",
         "The same for memory (ecs.sampled: stranded_memory_bytes / memory_bytes).",
         _share("stranded_memory_bytes", "memory_bytes"),
-    ),
-    Metric(
-        "ecs.stolen_ratio",
-        "",
-        "Mean share of the processor time that instances could use and did not get, because others on their host wanted "
-        "it too, after the warm-up (ecs.sampled: stolen_millicores / wanted_millicores).",
-        _share("stolen_millicores", "wanted_millicores"),
+        label="stranded host memory",
+        category="share",
+        better="lower",
     ),
     Metric(
         "ecs.largest_rack_ratio",
-        "",
+        "ratio",
         "Mean share of all instances that are in the rack with the most: what the loss of a rack takes down at worst, "
         "after the warm-up (ecs.sampled: largest_rack / instances).",
         _share("largest_rack", "instances"),
+        label="VMs in the fullest rack",
+        category="share",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "ecs.core_power_w",
@@ -188,18 +253,92 @@ METRICS: tuple[Metric, ...] = (
         "Mean power of all machines, disks and switches for each virtual processor that is sold, after the warm-up "
         "(hardware.energy, ecs.sampled: sold_cores).",
         _core_watts,
+        label="power per allocated vCPU",
+        category="level",
+        better="lower",
+    ),
+    Metric(
+        "ecs.instances_count",
+        "",
+        "Instances created for loads, without those of databases and web applications (ecs.instance_requested).",
+        count(_REQUESTED, error=""),
+        label="VMs created",
+        category="total",
+    ),
+    Metric(
+        "ecs.refused_count",
+        "",
+        "Requests of loads for an instance that were rejected because no host had room (ecs.instance_requested with "
+        "OperationDenied.NoStock). A user who asks again counts again.",
+        count(_REQUESTED, error=NO_STOCK),
+        label="VMs rejected for capacity",
+        category="total",
+        better="lower",
+    ),
+    Metric(
+        "ecs.over_quota_count",
+        "",
+        "Requests of loads for an instance that were rejected because of ecs.quota (ecs.instance_requested with "
+        "QuotaExceed.ElasticQuota). A user who asks again counts again.",
+        count(_REQUESTED, error=QUOTA),
+        label="VMs rejected for quota",
+        category="total",
+        better="lower",
+    ),
+    Metric(
+        "ecs.timeouts_count",
+        "",
+        "Requests of loads that timed out after the warm-up, such as for an instance that never started (ecs.operation "
+        "with RequestTimeout). They are not in ecs.start_s.",
+        _timeouts,
+        label="ECS requests timed out",
+        category="failure",
+        better="lower",
+    ),
+    Metric(
+        "ecs.sold_cores_ratio",
+        "ratio",
+        "Mean share of the hosts' virtual processors that instances have, after the warm-up (ecs.sampled: sold_cores / "
+        "cores). Virtual processors are cores times ecs.hosts.oversubscription.",
+        _share("sold_cores", "cores"),
+        label="vCPUs allocated",
+        category="share",
+    ),
+    Metric(
+        "ecs.sold_memory_ratio",
+        "ratio",
+        "Mean share of the hosts' memory that instances have, after the warm-up (ecs.sampled: sold_memory_bytes / "
+        "memory_bytes).",
+        _share("sold_memory_bytes", "memory_bytes"),
+        label="host memory allocated",
+        category="share",
+    ),
+    Metric(
+        "ecs.stolen_ratio",
+        "ratio",
+        "Mean share of the processor time that instances could use and did not get, because others on their host wanted "
+        "it too, after the warm-up (ecs.cpu_time: stolen_s / wanted_s).",
+        _stolen,
+        label="CPU steal time",
+        category="share",
+        better="lower",
     ),
     Metric(
         "ecs.migrations_count",
         "",
         "Live migrations that moved their instance (ecs.migrated without an error).",
         count(_MIGRATED, error=""),
+        label="VM migrations",
+        category="total",
     ),
     Metric(
         "ecs.migrations_failed_count",
         "",
         "Live migrations after which the instance was where it had been, or had ended (ecs.migrated with an error).",
         lambda tables: float(tables.count(_MIGRATED) - tables.count(_MIGRATED, error="")),
+        label="failed VM migrations",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "ecs.migration_s",
@@ -208,12 +347,8 @@ METRICS: tuple[Metric, ...] = (
         "counts with the time until then.",
         lasted(_MIGRATED),
         statistics=True,
-    ),
-    Metric(
-        "ecs.migration_downtime_s",
-        "s",
-        "How long a live migration paused its instance (ecs.migrated: downtime_s); without those that failed.",
-        _paused,
-        statistics=True,
+        label="VM migration time",
+        category="duration",
+        better="lower",
     ),
 )

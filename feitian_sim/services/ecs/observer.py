@@ -1,21 +1,25 @@
-"""The active master of ECS as the simulation itself sees it: for heartbeats without an event, and for samples."""
+"""The master and the hosts of ECS as the simulation itself sees them: for elided heartbeats, and for metrics."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 import numpy as np
 
 from feitian_sim.fuxi.resources import MILLICORES
-from feitian_sim.kernel import Simulation
+from feitian_sim.hardware import DataCenter, Machine
+from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.runtime.active_leader import ActiveLeader
 from feitian_sim.runtime.status_facts import WorkersStatus
 from feitian_sim.services.ecs.config import HostsConfig
-from feitian_sim.services.ecs.facts import HostsSampled, HostTold
+from feitian_sim.services.ecs.facts import CpuTime, HostReachability, HostsSampled, HostTold
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
+
+#: Number of machines, spread evenly over the cluster, that stand for it when reachability is checked.
+_WITNESSES = 7
 
 
 class ActiveMaster(ActiveLeader[Term]):
@@ -59,13 +63,13 @@ class ActiveMaster(ActiveLeader[Term]):
             needed = [name for name in placed if controller.needs_place(name, host)]
             sim.emit(HostTold(host, " ".join(placed), " ".join(needed)))
 
-    def sample(self, sim: Simulation, hosts: Iterable[EcsHost]) -> None:
+    def sample(self, sim: Simulation) -> None:
         """Publish how full the hosts are."""
         term = self.term
-        if term is None:
+        if term is None or not sim.facts.wants(HostsSampled):
             return
         table = term.controller.roster.table
-        there = np.array([table.is_open(row) for row in range(len(table))], dtype=np.bool_)
+        there = table.open_hosts
         if not there.any():
             return
         free, capacity = table.free[:, there], table.capacity[:, there]
@@ -75,26 +79,67 @@ class ActiveMaster(ActiveLeader[Term]):
         for need, count in zip(usual.needs, usual.rows[3].tolist(), strict=True):
             stranded += count * free[:, ~table.can_bear(need)[there]].sum(axis=1)
         stranded //= usual.requests
-        instances = np.array([len(host.instances) for host in term.controller.roster.hosts.values()])
-        for target in term.controller.targets:
-            # One that moves has a second place.
-            instances[table.index(target)] -= 1
-        racks = np.bincount(table.rack, weights=instances, minlength=1)
-        wanted, stolen = map(sum, zip((0, 0), *[host.demand for host in hosts], strict=True))
+        racks = term.controller.roster.rack_sizes
         sim.emit(
             HostsSampled(
                 int(there.sum()),
                 int((sold[CPU] > 0).sum()),
-                int(instances.sum()),
+                racks.total(),
                 int(capacity[CPU].sum()) // MILLICORES,
                 int(sold[CPU].sum()) // MILLICORES,
                 int(capacity[MEMORY].sum()),
                 int(sold[MEMORY].sum()),
                 int(stranded[CPU]) // MILLICORES,
                 int(stranded[MEMORY]),
-                int(racks.max()),
+                max(racks.values(), default=0),
                 term.controller.waiting,
-                int(wanted),
-                int(stolen),
             )
         )
+
+
+class HostObserver:
+    """Emits what the instances on ``hosts`` experience, whether or not the master knows. ``hosts`` may grow."""
+
+    def __init__(self, datacenter: DataCenter, hosts: Mapping[str, EcsHost]) -> None:
+        self._sim = datacenter.sim
+        self._network = datacenter.network
+        self._hosts = hosts
+        machines, count = datacenter.machines, min(_WITNESSES, len(datacenter.machines))
+        self._witnesses = [machines[number * len(machines) // count] for number in range(count)]
+        self._unreachable: set[str] = set()
+        datacenter.on_change(self.check_reachability)
+        self._sim.probes.append(self._emit_cpu_time)
+        self._sim.final_probes.append(self._emit_open_stalls)
+
+    def check_reachability(self, machine: Machine | None) -> None:
+        """Emit what has changed for the host on a machine; None: for all hosts."""
+        if not self._sim.facts.wants(HostReachability):
+            return
+        for name in self._hosts if machine is None or machine in self._witnesses else (machine.name,):
+            is_unreachable = name in self._hosts and self._is_unreachable(self._hosts[name])
+            if is_unreachable != (name in self._unreachable):
+                self._unreachable ^= {name}
+                self._sim.emit(HostReachability(name, is_unreachable))
+
+    def _is_unreachable(self, host: EcsHost) -> bool:
+        """Whether it runs, but is paused or cannot exchange messages with half of the witnesses that are up."""
+        if not host.daemon.alive or host.daemon.paused:
+            return host.daemon.alive
+        network, machine = self._network, host.machine
+        reached = [
+            network.connected(machine, witness)
+            and network.connected(witness, machine)
+            and not network.clogged(machine, witness)
+            for witness in self._witnesses
+            if witness.up
+        ]
+        return 2 * sum(reached) < len(reached)
+
+    def _emit_cpu_time(self) -> None:
+        wanted, stolen = map(sum, zip((0, 0), *[host.cpu_time for host in self._hosts.values()], strict=True))
+        self._sim.trace(CpuTime, wanted / (MILLICORES * SECOND), stolen / (MILLICORES * SECOND))
+
+    def _emit_open_stalls(self) -> None:
+        for host in self._hosts.values():
+            for guest in host.guests.values():
+                guest.disk_stalls.end_all(has_ended=False)

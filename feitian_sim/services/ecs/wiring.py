@@ -28,7 +28,7 @@ from feitian_sim.services.ecs.host.guest import GuestNetwork
 from feitian_sim.services.ecs.host.server import EcsHost, HostParts
 from feitian_sim.services.ecs.master.server import ELECTION, SERVICE, EcsMaster, MasterParts
 from feitian_sim.services.ecs.messages import VacateHost
-from feitian_sim.services.ecs.observer import ActiveMaster
+from feitian_sim.services.ecs.observer import ActiveMaster, HostObserver
 from feitian_sim.services.ecs.paths import image_path
 from feitian_sim.services.ecs.placement import policy_from
 from feitian_sim.services.ecs.ports import FIRST_CLIENT_PORT, HOST_ROLE, MASTER_ROLE
@@ -72,6 +72,7 @@ class EcsCell:
             pangu=lambda process, name: self._pangu.client_of(process.owner, process.machine, name),
             stream=lambda purpose: sim.stream("ecs.placement", "", purpose),
             on_turn=lambda: self._hearts.review(),
+            on_hosts_change=lambda: self.active_master.sample(sim),
         )
         self.masters = context.servers(
             MASTER_ROLE, lambda machine, _: EcsMaster(sim, machine, master_parts), leads=lambda one: one.term is not None
@@ -97,7 +98,11 @@ class EcsCell:
             context.host(host.daemon)
         # The machines that are hosts or have been.
         self._opened: dict[str, EcsHost] = {}
-        sim.probes.append(lambda: self.active_master.sample(sim, self._opened.values()))
+        sim.probes.append(lambda: self.active_master.sample(sim))
+        observer = HostObserver(datacenter, self._opened)
+        for host in self.hosts.values():
+            # A restart ends a pause.
+            host.process.on_start.append(partial(observer.check_reachability, host.machine))
         sim.final_probes.append(lambda: self.active_master.tell_places(sim))
         context.at_inspection.append(lambda: self.active_master.tell_hosts(sim, self.hosts.values(), config.hosts))
         #: Called when instances can be made; None when they can.
@@ -210,4 +215,4 @@ class EcsCell:
     def client_of(self, endpoint: Endpoint, user: str, *, name: str, load: str = "") -> InstanceClient:
         """A client for the process that has this endpoint, which acts for a user."""
         directory = self._election.directory_on(endpoint.machine)
-        return InstanceClient(self._sim, endpoint, directory, self.config.client, user=user, name=name, load=load)
+        return InstanceClient(self._sim, endpoint, directory, self.config, user=user, name=name, load=load)

@@ -100,6 +100,10 @@ class BackupStore:
 
     def restore(self, member: Member) -> Steps:
         """Give a new database the state of another one. Raises :class:`RdsError` if the instant is not valid."""
+        with member.sim.unfinished.during(member.sim.now, Restored.kind, "restore"):
+            yield from self._restore(member)
+
+    def _restore(self, member: Member) -> Steps:
         wanted, start_ns = member.database.restore, member.sim.now
         assert wanted is not None, f"{member.database.name} begins empty"
         bucket = (member.database.backup or BackupConfig()).bucket
@@ -231,6 +235,10 @@ class _BackupWork:
 
     def _back_up(self) -> Generator[Any, Any, FullBackup]:
         """Copy all pages, then say that there is a backup."""
+        with self._sim.unfinished.during(self._sim.now, BackedUp.kind, "backup"):
+            return (yield from self._copy_pages())
+
+    def _copy_pages(self) -> Generator[Any, Any, FullBackup]:
         storage, start_ns, bucket = self._member.storage, self._sim.now, self._config.bucket
         first_lsn, first = storage.applied_lsn, 0
         while first < storage.end_page:

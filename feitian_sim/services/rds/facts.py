@@ -90,6 +90,15 @@ class PrimaryReady(Fact):
     is_lossy: bool
 
 
+@fact("rds.primary_located", canonical=False)
+class PrimaryLocated(Fact):
+    """The primary of ``epoch`` serves on this host; emitted with :class:`PrimaryReady`."""
+
+    database: str
+    epoch: int
+    host: str
+
+
 @fact("rds.primary_stopped")
 class PrimaryStopped(Fact):
     """A primary has ended: it died, lost its lease, or has handed over."""
@@ -173,6 +182,15 @@ class LagSampled(Fact):
     member: str
     is_replica: bool
     lag_ns: int
+    lsn: int
+
+
+@fact("rds.replica_applied", canonical=False)
+class ReplicaApplied(Fact):
+    """A read replica has applied all records up to ``lsn``."""
+
+    database: str
+    member: str
     lsn: int
 
 

@@ -20,7 +20,7 @@ from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.applier import Applier
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.errors import READ_ONLY
-from feitian_sim.services.rds.facts import Copied, Following, Rewound
+from feitian_sim.services.rds.facts import Copied, Following, ReplicaApplied, Rewound
 
 if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
@@ -70,6 +70,7 @@ class Follower:
         self._marks: deque[tuple[int, int]] = deque()
         #: Until then it certainly lacks no transaction.
         self.complete_ns = 0
+        self._emitted_lsn = -1
         self._woken = CallEvent(self._sim)
 
     # Following
@@ -180,6 +181,9 @@ class Follower:
             self.complete_ns = self._marks.popleft()[1]
         if self._storage.is_consistent:
             self._copied_epoch = 0
+            if self._member.is_replica and lsn != self._emitted_lsn:
+                self._emitted_lsn = lsn
+                self._sim.trace(ReplicaApplied, self._member.database.name, self._member.name, lsn)
 
     @property
     def lag_ns(self) -> int:

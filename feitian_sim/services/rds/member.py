@@ -27,6 +27,7 @@ from feitian_sim.services.rds.facts import (
     LagSampled,
     MemberRecovered,
     PrimaryElected,
+    PrimaryLocated,
     PrimaryReady,
     PrimaryStopped,
     RestoreFailed,
@@ -268,6 +269,7 @@ class Member:
         self._follower, self._primary = None, Primary(self, epoch)
         self.lease.announce()
         self.sim.emit(PrimaryReady(self.database.name, self.name, epoch, storage.log.last_lsn, is_lossy))
+        self.sim.trace(PrimaryLocated, self.database.name, epoch, self.instance.machine.name)
         self._on_serving(self.database.name)
         if self._backups is not None:
             self._backups.begin(self)

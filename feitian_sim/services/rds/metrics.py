@@ -2,14 +2,21 @@
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable, Iterator, Mapping
 
 import numpy as np
 
-from feitian_sim.kernel.metric import AtLeast, Column, Durations, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.kernel.intervals import lengths, longest_pause
+from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.services.ecs.metrics import unreachable_hosts
+from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_FATE
 
-_TRANSACTION, _COMMIT, _LAG = "rds.transaction", "rds.commit_answered", "rds.lag"
+_TRANSACTION, _COMMIT = "rds.transaction", "rds.commit_answered"
 _STOPPED, _ELECTED, _READY = "rds.primary_stopped", "rds.primary_elected", "rds.primary_ready"
+#: A replica that is this far behind at the end of a run has more than the usual records in flight, in seconds.
+#: Source: own choice.
+_BEHIND_S = 1.0
 
 
 def _per_s(tables: Tables) -> Measured:
@@ -37,66 +44,83 @@ def _by_database(columns: Mapping[str, Column]) -> Iterator[tuple[str, dict[str,
         yield name, rows(columns, database=name)
 
 
+def _failed(tables: Tables) -> Measured:
+    found = tables.settled(_TRANSACTION)
+    return float(np.count_nonzero(found["error"] != "")) if found else None
+
+
 def _longest_pause(tables: Tables) -> Measured:
-    """The longest time in which clients of a database waited and nothing committed. At the end of the run it may go
-    on."""
-    longest: float | None = None
-    for name, found in _by_database(tables.settled(_COMMIT)):
-        asked = rows(tables.columns(_TRANSACTION), database=name)
-        begun_s, ended_s, has_failed = asked["start_s"], asked["time_s"], asked["error"].astype(str) != ""
-        # By length: what is shorter than the longest wait so far need not be looked at.
-        times_s = found["time_s"]
-        ended = 0.0
-        for place in np.argsort(-np.diff(times_s), kind="stable").tolist():
-            from_s, to_s = float(times_s[place]), float(times_s[place + 1])
-            if to_s - from_s <= ended:
-                break
-            # One that has succeeded meanwhile had committed before: only its answer was on the way.
-            waiting = begun_s[(begun_s < to_s) & (ended_s > from_s) & (has_failed | (ended_s >= to_s))]
-            if len(waiting):
-                ended = max(ended, to_s - max(from_s, float(waiting.min())))
-        still_open = _open_since_s(tables, asked["load"].tolist())
-        since = 0.0 if still_open is None else tables.duration_s - max(float(times_s[-1]), still_open)
-        pause = AtLeast(since) if since > ended else ended
-        longest = pause if longest is None or pause > longest else longest
-    return longest
+    unfinished = rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION)
+    databases, pauses = list(_by_database(tables.columns(_TRANSACTION))), []
+    for name, found in databases:
+        in_flight = unfinished if len(databases) == 1 else rows(unfinished, load=tuple(np.unique(found["load"])))
+        open_s = in_flight.get("start_s", np.zeros(0))
+        served_s = _times_s(tables, _COMMIT, name)
+        if not len(served_s):
+            # Transactions that only read have no commit record.
+            served_s = found["time_s"][found["error"] == ""]
+        start_s = np.concatenate([found["start_s"], open_s])
+        end_s = np.concatenate([found["time_s"], np.full(len(open_s), math.inf)])
+        # Other errors, such as a duplicate key, are answers of a database that works.
+        has_failed = np.isin(found["error"].astype(str), (*RETRIABLE, UNKNOWN_FATE))
+        pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
+    return max((pause for pause in pauses if pause is not None), default=None)
 
 
-def _open_since_s(tables: Tables, loads: list[str]) -> float | None:
-    """When the oldest transaction of these loads began that had not ended at the end of the run."""
-    found = rows(tables.columns("run.unfinished"), ends_as=_TRANSACTION)
-    mine = np.isin(found["load"].astype(str), list(dict.fromkeys(loads))) if found else np.zeros(0, dtype=bool)
-    return float(found["start_s"][mine].min()) if mine.any() else None
+def _times_s(tables: Tables, kind: str, database: str, **values: object) -> Floats:
+    return rows(tables.columns(kind), database=database, **values).get("time_s", np.zeros(0))
 
 
-def _failover(begin: str, end: str) -> Callable[[Tables], Measured]:
-    """Time from each fact of one kind to the next of the other kind in the same database, after a primary has
-    stopped."""
+def _failovers(tables: Tables) -> Iterator[tuple[float, float, float]]:
+    """For each failover, when the primary was lost, the next was elected, and that one served; infinity if not yet."""
+    unreachable = unreachable_hosts(tables)
+    for name, terms in _by_database(tables.columns("rds.primary_located")):
+        ready_s, epochs = [*terms["time_s"].tolist(), math.inf], [*terms["epoch"].tolist(), None]
+        for term, host in enumerate(terms["host"].tolist()):
+            served_s = ready_s[term + 1]
+            # A paused primary stops only after its successor serves.
+            lost_s = min([served_s, *_times_s(tables, _STOPPED, name, epoch=epochs[term]).tolist()])
+            for start_s, end_s in unreachable.get(host, ()):
+                if start_s <= lost_s <= end_s:
+                    lost_s = max(start_s, ready_s[term])
+            if math.isfinite(lost_s):
+                # Earlier elections, whose winner did not serve, are part of the wait for the lease.
+                elected_s = _times_s(tables, _ELECTED, name, epoch=epochs[term + 1]).tolist()
+                yield lost_s, max(lost_s, min([served_s, *elected_s])), served_s
+
+
+def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
+    """The time between two of the three instants of each failover (:func:`_failovers`)."""
 
     def measured(tables: Tables) -> Measured:
-        stopped, ended, still_open = tables.columns(_STOPPED), [], []
-        if not stopped:
-            return None
-        for name, stops in _by_database(stopped):
-            begins = rows(tables.columns(begin), database=name)
-            ends = rows(tables.columns(end), database=name)
-            for stopped_s in stops["time_s"].tolist():
-                begun = [time_s for time_s in begins.get("time_s", np.zeros(0)).tolist() if time_s >= stopped_s]
-                if not begun:
-                    continue
-                later = [time_s for time_s in ends.get("time_s", np.zeros(0)).tolist() if time_s >= begun[0]]
-                if later:
-                    ended.append(later[0] - begun[0])
-                else:
-                    still_open.append(tables.duration_s - begun[0])
-        return Durations(np.array(ended, dtype=np.float64), np.array(still_open, dtype=np.float64))
+        found = list(_failovers(tables))
+        parts = [(times_s[first], times_s[last]) for times_s in found if math.isfinite(times_s[first])]
+        return lengths(parts, tables) if found else None
 
     return measured
 
 
 def _lag(tables: Tables) -> Measured:
-    found = tables.settled(_LAG, is_replica=True)
-    return found["lag_s"] if found else None
+    ended: list[Floats] = []
+    behind, in_flight = [np.zeros(0)], [np.zeros(0)]
+    for name, replicas in _by_database(tables.columns("rds.replica_applied")):
+        commits = tables.settled(_COMMIT, database=name)
+        for member in dict.fromkeys(replicas["member"].tolist()) if commits else ():
+            applied = rows(replicas, member=member)
+            # Nobody can read a replica before it has started.
+            counts = commits["time_s"] >= applied["time_s"][0]
+            committed_s = commits["time_s"][counts]
+            first = np.searchsorted(np.maximum.accumulate(applied["lsn"]), commits["lsn"][counts])
+            is_applied = first < len(applied["lsn"])
+            ended.append(np.maximum(applied["time_s"][first[is_applied]] - committed_s[is_applied], 0.0))
+            waiting_s = tables.duration_s - committed_s[~is_applied]
+            (behind if np.any(waiting_s > _BEHIND_S) else in_flight).append(waiting_s)
+    return Durations(np.concatenate(ended), np.concatenate(behind), np.concatenate(in_flight)) if ended else None
+
+
+def _restores_failed(tables: Tables) -> Measured:
+    failed = tables.count("rds.restore_failed")
+    return float(failed) if failed or tables.count("rds.backed_up") else None
 
 
 def _lost(tables: Tables) -> Measured:
@@ -116,25 +140,59 @@ def _lost(tables: Tables) -> Measured:
 
 METRICS: tuple[Metric, ...] = (
     Metric(
+        "rds.failover_s",
+        "s",
+        "Time from the loss of each primary until the next one serves (rds.primary_ready). A primary is lost when it "
+        "stops (rds.primary_stopped), or from the fault that paused its host or cut it off (ecs.host_reachability). One "
+        "that keeps its lease but cannot commit, as when its disk stalls, shows in rds.longest_commit_pause_s.",
+        _failover(0, 2),
+        statistics=True,
+        label="RDS failover time",
+        category="duration",
+        better="lower",
+        headline=("max",),
+    ),
+    Metric(
+        "rds.lost_transactions_count",
+        "",
+        "Commits that were answered and are missing from a later primary (rds.commit_answered, rds.primary_ready).",
+        _lost,
+        label="committed transactions lost",
+        category="loss",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "rds.longest_commit_pause_s",
+        "s",
+        "Longest time without a commit while clients of a database waited for a transaction, after the warm-up "
+        "(rds.commit_answered, rds.transaction). If nothing had committed since, it is a lower bound.",
+        _longest_pause,
+        label="longest RDS commit pause",
+        category="duration",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "rds.transactions_failed_count",
+        "",
+        "Transactions that ended with an error after the warm-up, after all retries (rds.transaction). Those that the "
+        "client rolled back on purpose do not count.",
+        _failed,
+        label="failed RDS transactions",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
         "rds.transactions_per_s",
         "1/s",
         "Transactions of clients that have committed, over the time after the warm-up (rds.transaction).",
         _per_s,
-    ),
-    Metric(
-        "rds.new_orders_per_minute",
-        "1/min",
-        "Committed new orders of TPC-C in a minute, after the warm-up (rds.transaction with op=new_order): its tpmC.",
-        _new_orders_per_minute,
-    ),
-    Metric(
-        "rds.transaction_latency_s",
-        "s",
-        "Time from the begin to the end of each transaction that has committed after the warm-up, all its tries "
-        "included (rds.transaction). One that had not ended counts with the time until the end of the run.",
-        lasted(_TRANSACTION, settled=True, error=""),
-        statistics=True,
-        tail=True,
+        label="RDS transaction rate",
+        category="rate",
+        better="higher",
+        headline=True,
     ),
     Metric(
         "rds.commit_latency_s",
@@ -144,13 +202,31 @@ METRICS: tuple[Metric, ...] = (
         _commit_latency,
         statistics=True,
         tail=True,
+        label="RDS commit latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
     ),
     Metric(
-        "rds.longest_commit_pause_s",
+        "rds.new_orders_per_minute",
+        "1/min",
+        "Committed new orders of TPC-C in a minute, after the warm-up (rds.transaction with op=new_order): its tpmC.",
+        _new_orders_per_minute,
+        label="TPC-C new orders",
+        category="rate",
+        better="higher",
+    ),
+    Metric(
+        "rds.transaction_latency_s",
         "s",
-        "Longest time without a commit while clients of a database waited for a transaction, after the warm-up "
-        "(rds.commit_answered, rds.transaction). If they still did at the end of the run, it is a lower bound.",
-        _longest_pause,
+        "Time from the begin to the end of each transaction that has committed after the warm-up, all its tries "
+        "included (rds.transaction). One that had not ended counts with the time until the end of the run.",
+        lasted(_TRANSACTION, settled=True, error=""),
+        statistics=True,
+        tail=True,
+        label="RDS transaction latency",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.retries_count",
@@ -158,74 +234,89 @@ METRICS: tuple[Metric, ...] = (
         "Tries of transactions that failed and were made again, after a deadlock, a time-out or a fail-over "
         "(rds.try_failed).",
         count("rds.try_failed", if_any=_TRANSACTION),
+        label="RDS transaction retries",
+        category="total",
+        better="lower",
     ),
     Metric(
         "rds.deadlocks_count",
         "",
         "Transactions that were rolled back because they waited in a circle (rds.deadlock).",
         count("rds.deadlock", if_any=_TRANSACTION),
+        label="RDS deadlocks",
+        category="total",
+        better="lower",
     ),
     Metric(
         "rds.alone_ratio",
-        "",
+        "ratio",
         "Share of the commits after the warm-up that were answered while no standby had to have them "
         "(rds.commit_answered with is_alone).",
         _alone,
-    ),
-    Metric(
-        "rds.lost_transactions_count",
-        "",
-        "Commits that were answered and are missing from a later primary (rds.commit_answered, rds.primary_ready).",
-        _lost,
-    ),
-    Metric(
-        "rds.failover_s",
-        "s",
-        "Time from the end of each primary until the next one serves (rds.primary_stopped, rds.primary_ready). One "
-        "that is cut off ends when its lease does: what clients feel is in rds.longest_commit_pause_s.",
-        _failover(_STOPPED, _READY),
-        statistics=True,
+        label="unreplicated RDS commits",
+        category="share",
+        better="lower",
     ),
     Metric(
         "rds.failover_lease_s",
         "s",
-        "Part of rds.failover_s until another member has the lease (rds.primary_elected).",
-        _failover(_STOPPED, _ELECTED),
+        "Part of rds.failover_s until the next primary has the lease (rds.primary_elected).",
+        _failover(0, 1),
         statistics=True,
+        label="RDS failover until election",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.failover_promotion_s",
         "s",
         "Part of rds.failover_s in which the new primary applies what it has (from rds.primary_elected).",
-        _failover(_ELECTED, _READY),
+        _failover(1, 2),
         statistics=True,
+        label="RDS promotion after election",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.replica_lag_s",
         "s",
-        "What read replicas said of their lag at each sample after the warm-up (rds.lag): the time since the commit of "
-        "the first transaction that they lack; if they know of none, since the primary last said that there was none.",
+        "Time from each commit after the warm-up until each read replica had applied it (rds.commit_answered, "
+        "rds.replica_applied). A commit that a replica had not applied counts with the time until the end of the run. "
+        "Without commits there is no lag.",
         _lag,
         statistics=True,
+        label="RDS replica lag",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.backup_s",
         "s",
-        "Time of each full backup to OSS (rds.backed_up).",
+        "Time of each full backup to OSS (rds.backed_up). One in progress counts until the end of the run.",
         lasted("rds.backed_up"),
         statistics=True,
+        label="RDS backup time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.restore_s",
         "s",
-        "Time that each new database needs to get the state of another one at an instant (rds.restored).",
+        "Time that each new database needs to get the state of another one at an instant (rds.restored). One in progress "
+        "counts until the end of the run.",
         lasted("rds.restored"),
         statistics=True,
+        label="RDS restore time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "rds.restores_failed_count",
         "",
         "New databases that did not begin, since what they should have is not in the backups (rds.restore_failed).",
-        count("rds.restore_failed", if_any="rds.backed_up"),
+        _restores_failed,
+        label="failed RDS restores",
+        category="failure",
+        better="lower",
     ),
 )

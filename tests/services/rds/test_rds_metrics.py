@@ -5,6 +5,7 @@ from __future__ import annotations
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.services.rds.errors import SERVER_LOST
 from feitian_sim.services.rds.metrics import METRICS
 
 
@@ -14,7 +15,7 @@ def test_a_time_without_customers_is_no_pause_of_commits():
     commits = {"time_s": np.array([10.0, 20.0, 31.0]), "database": np.array(["d"] * 3)}
     begun_s, ended_s = np.array([9.9, 19.0, 25.0, 26.0]), np.array([10.01, 20.0, 27.0, 31.01])
     asked = {"time_s": ended_s, "start_s": begun_s, "database": np.array(["d"] * 4), "load": np.array(["l"] * 4)}
-    asked["error"] = np.array(["", "", "timeout", ""])
+    asked["error"] = np.array(["", "", SERVER_LOST, ""])
     facts = {"rds.commit_answered": commits, "rds.transaction": asked}
     (metric,) = (one for one in METRICS if one.id == "rds.longest_commit_pause_s")
     assert metric.compute(Tables(lambda kind: facts.get(kind, {}), duration_s=40.0)) == 6.0

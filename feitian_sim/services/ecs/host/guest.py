@@ -14,6 +14,7 @@ from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint, Identities, Kuafu
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.services.ecs.host.disk_stalls import DiskStalls
 from feitian_sim.services.ecs.host.guest_memory import GuestMemory
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.host.shared_cores import VirtualCores
@@ -44,6 +45,8 @@ class Guest:
         self.cores = VirtualCores(owner, record.cores)
         self.memory = GuestMemory(sim, record.memory_bytes)
         self.disks: dict[str, LayeredDisk] = {}
+        self.disk_stalls = DiskStalls(sim, record.id)
+        owner.on_death(self.disk_stalls.end_all)
         #: Its disk operations, which belong to the process of the present host.
         self.io: Owner
         #: Whether its program runs.

@@ -18,6 +18,7 @@ from feitian_sim.kernel import SimulatedError, Simulation
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.services.ecs.host.disk_stalls import DiskStalls
 from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.records import Disk
 
@@ -65,8 +66,9 @@ class LayeredDisk:
 
     block_bytes = BLOCK_BYTES
 
-    def __init__(self, sim: Simulation, record: Disk) -> None:
+    def __init__(self, sim: Simulation, record: Disk, stalls: DiskStalls | None = None) -> None:
         self._sim = sim
+        self._stalls = stalls
         self.record = record
         self.path = record.id
         self.size_bytes = record.size_bytes
@@ -179,14 +181,16 @@ class LayeredDisk:
 
     def preload(self, offset: int, length: int) -> Steps:
         """See :meth:`~feitian_sim.services.ecs.program.BlockDevice.preload`."""
-        yield self._begin(self._preload(offset, length))
+        yield self._begin(self._preload(offset, length), is_setup=True)
 
     def flush(self) -> Steps:
         """Make every write durable that was acknowledged before."""
         yield self._begin(self._flush())
 
-    def _begin(self, steps: Steps) -> CallEvent:
+    def _begin(self, steps: Steps, *, is_setup: bool = False) -> CallEvent:
         ended = CallEvent(self._sim)
+        if self._stalls is not None and not is_setup:
+            self._stalls.start(ended)
         running = self._carry_out(steps, ended)
         if self._held is None:
             self.run(running)
@@ -199,15 +203,17 @@ class LayeredDisk:
         try:
             result = yield from steps
         except SimulatedError as error:
-            self._ended()
+            self._ended(ended)
             self.on_failure(error)
             ended.defused = True
             ended.fail(error)
         else:
-            self._ended()
+            self._ended(ended)
             ended.arrived(result)
 
-    def _ended(self) -> None:
+    def _ended(self, operation: CallEvent) -> None:
+        if self._stalls is not None:
+            self._stalls.end(operation)
         self._under_way -= 1
         if not self._under_way and self._idle is not None:
             idle, self._idle = self._idle, None

@@ -102,12 +102,12 @@ class EcsHost:
         return sum([cores for cores, _ in self._held.values()]), sum([memory for _, memory in self._held.values()])
 
     @property
-    def demand(self) -> tuple[int, int]:
-        """Thousandths of cores that its instances could use now, and those of them that they do not get."""
-        return self._cores.demand
+    def cpu_time(self) -> tuple[int, int]:
+        """CPU time that its instances have wanted so far, and the part they did not get, in millicore-nanoseconds."""
+        return self._cores.wanted.total, self._cores.stolen.total
 
     def _stolen_ratio(self) -> float:
-        wanted, stolen = self.demand
+        wanted, stolen = self._cores.demand
         return stolen / wanted if wanted else 0.0
 
     def open(self, worker: Owner, millicores: int, memory_bytes: int) -> None:
@@ -247,7 +247,7 @@ class EcsHost:
         owner.process(self._come_up(guest))
 
     def _disk(self, guest: Guest, record: Disk) -> LayeredDisk:
-        disk = LayeredDisk(self._sim, record)
+        disk = LayeredDisk(self._sim, record, guest.disk_stalls)
         disk.on_failure = partial(self._disk_failed, guest)
         return disk
 

@@ -136,6 +136,8 @@ class SharedCores:
         self._busy = 0
         #: Speed of a core: below 1 on a slow machine.
         self.speed = 1.0
+        #: Thousandths of cores that instances wanted, over time.
+        self.wanted = TimeIntegral(machine.sim)
         #: Thousandths of cores that instances wanted and did not get, over time.
         self.stolen = TimeIntegral(machine.sim)
         self._stolen_now = 0
@@ -177,6 +179,7 @@ class SharedCores:
         """An instance wants so many thousandths of cores more; negative: fewer."""
         was_short = self._wanted > self._there
         self._wanted += more
+        self.wanted.change(more)
         if was_short or self._wanted > self._there:
             self._share()
         self._count_load()

@@ -10,7 +10,7 @@ said so, or is dead. A host that is cut off stops its instances itself, before i
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from typing import Any, Protocol
@@ -170,11 +170,6 @@ class Controller:
             self._homeless[instance.id] = why
 
     # Instances
-
-    @property
-    def targets(self) -> Iterable[str]:
-        """The host to which each instance moves that is on its way."""
-        return self._moving.values()
 
     def needs_place(self, name: str, host: str) -> bool:
         """Whether an instance is to be on a host, or is on its way there."""

@@ -6,7 +6,8 @@ rows of the host table stay: a host that returns has the one that it had.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections import Counter
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 
 from feitian_sim.fuxi.resources import MILLICORES
@@ -69,6 +70,10 @@ class Roster:
         self.hosts: dict[str, Host] = {}
         # What each instance has taken, and where: two places while it moves.
         self._placed: dict[str, list[Placed]] = {}
+        #: Instances by rack. One that migrates counts at its source.
+        self.rack_sizes: Counter[int] = Counter()
+        #: Called after each change of the hosts or of what is free on them.
+        self.on_change: Callable[[], object] = lambda: None
 
     # Life
 
@@ -100,6 +105,7 @@ class Roster:
             self._table.restore(self._row(host.name))
         else:
             self._table.remove(self._row(host.name))
+        self.on_change()
 
     def heard(self, name: str, now_ns: int) -> None:
         """A heartbeat of a host has arrived."""
@@ -145,7 +151,10 @@ class Roster:
         if only:
             rows = [row for row, name in enumerate(self._table.names) if name != only]
         placed = self._placer.place(need_of(instance), group_of(instance), except_on=rows)
-        return self._keep(instance, placed) if placed is not None else ""
+        host = self._keep(instance, placed) if placed is not None else ""
+        # A request without a host also changes which sizes are expected.
+        self.on_change()
+        return host
 
     def restore(self, instance: Instance, name: str) -> None:
         """Count an instance that is known to be on a host."""
@@ -157,19 +166,28 @@ class Roster:
 
     def _keep(self, instance: Instance, placed: Placed) -> str:
         name = self._table.names[placed.host]
+        self._count(instance.id, -1)
         self._placed.setdefault(instance.id, []).append(placed)
+        self._count(instance.id, 1)
         self.hosts[name].instances[instance.id] = None
         return name
 
     def free(self, instance: str, name: str) -> None:
         """An instance has left a host."""
         row = self._row(name)
+        self._count(instance, -1)
         for placed in [one for one in self._placed.get(instance, ()) if one.host == row]:
             self._placed[instance].remove(placed)
             self._placer.free(placed)
         if not self._placed.get(instance):
             self._placed.pop(instance, None)
         self.hosts[name].instances.pop(instance, None)
+        self._count(instance, 1)
+        self.on_change()
+
+    def _count(self, instance: str, change: int) -> None:
+        if instance in self._placed:
+            self.rack_sizes[int(self._table.rack[self._placed[instance][0].host])] += change
 
     def places(self) -> dict[str, list[str]]:
         """The instances that have taken something of each host."""

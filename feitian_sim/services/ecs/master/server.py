@@ -54,6 +54,8 @@ class MasterParts:
     stream: Callable[[str], Stream]
     #: Called when a term has begun or ended.
     on_turn: Callable[[], object]
+    #: Called after each change of the hosts or of what is free on them.
+    on_hosts_change: Callable[[], object]
 
 
 class Term:
@@ -108,6 +110,7 @@ class EcsMaster(ElectedServer[Term]):
             return
         stream = parts.stream(f"term {epoch}")
         roster = Roster(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)
+        roster.on_change = parts.on_hosts_change
         controller = Controller(process, epoch, log, roster, parts.config, parts.programs)
         disks = DiskRequests(sim, process, controller, pangu)
         requests = InstanceRequests(sim, controller, disks, parts.config, parts.programs.names)

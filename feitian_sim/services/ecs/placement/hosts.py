@@ -151,6 +151,12 @@ class HostTable:
         """Whether instances may be placed on a host."""
         return bool(self._open[index])
 
+    @property
+    def open_hosts(self) -> Mask:
+        """The hosts on which instances may be placed."""
+        mask: Mask = self._open > 0
+        return mask
+
     def can_bear(self, need: Need) -> Mask:
         """The open hosts that have so much free."""
         mask: Mask = self.free[CPU] >= need.millicores

@@ -1,0 +1,33 @@
+"""Detection of disk operations that an instance waits for much longer than any healthy disk takes."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.services.ecs.facts import DiskStalled
+
+#: An operation that takes at least this long is a stall. Source: own choice, about 80 seeks of a hard disk.
+STALL_NS = SECOND
+
+
+class DiskStalls:
+    """The disk operations in flight of one boot of an instance. It only emits facts: the simulation does not use it."""
+
+    def __init__(self, sim: Simulation, instance: str) -> None:
+        self._sim = sim
+        self._instance = instance
+        self._started_ns: dict[object, int] = {}
+
+    def start(self, operation: object) -> None:
+        """The instance issues an operation."""
+        self._started_ns[operation] = self._sim.now
+
+    def end(self, operation: object, *, has_ended: bool = True) -> None:
+        """An operation has succeeded or failed. Unknown operations are ignored."""
+        start_ns = self._started_ns.pop(operation, self._sim.now)
+        if self._sim.now - start_ns >= STALL_NS:
+            self._sim.trace(DiskStalled, self._instance, start_ns, has_ended)
+
+    def end_all(self, *, has_ended: bool = True) -> None:
+        """The instance has ended; with ``has_ended=False``, the run has."""
+        for operation in list(self._started_ns):
+            self.end(operation, has_ended=has_ended)
