@@ -2,9 +2,9 @@
 
 Which alarm belongs to which fault, and which faults it notices, is said in :mod:`.truth`. An alarm is *true* when it
 belongs to a fault of any kind. For one kind of faults (``shennong.recall_ratio[disk-slow]``) only the rules that mean
-this kind count. Each alarm counts, also when a rule raises it for one part again and again. Faults and alarms of the
-warm-up are left out, and so are faults without effect (``faults.absorbed``), which cannot be noticed, and what operators
-do on purpose.
+this kind count. Each false alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot
+raise its precision by repeating itself. Faults and alarms of the warm-up are left out, except false alarms that keep
+firing. So are faults without effect (``faults.absorbed``), which cannot be noticed, and what operators do on purpose.
 """
 
 from __future__ import annotations
@@ -15,7 +15,16 @@ import numpy as np
 
 from feitian_sim.kernel.metric import AtLeast, Durations, Kinds, Metric, Tables, largest, ratio
 from feitian_sim.shennong.places import place_of
-from feitian_sim.shennong.truth import AlarmSeen, FaultSeen, alarms_of, belonging, faults_of, first_suspects_of, noticing
+from feitian_sim.shennong.truth import (
+    GRACE_S,
+    AlarmSeen,
+    FaultSeen,
+    alarms_of,
+    belonging,
+    faults_of,
+    first_suspects_of,
+    noticing,
+)
 
 _S_PER_DAY = 86_400.0
 
@@ -80,20 +89,33 @@ def _named(tables: Tables) -> float | None:
     return _share(faults, found, tables)
 
 
-def _true_count(alarms: list[AlarmSeen], tables: Tables) -> int:
-    return len({position for position, _ in belonging(alarms, faults_of(tables))})
+def _true_and_false(tables: Tables) -> tuple[int, int]:
+    """The numbers of true and of false alarms. The true alarms of one rule for one fault count once."""
+    kind, faults = tables.fault_kind, faults_of(tables)
+    stuck = [
+        alarm
+        for alarm in alarms_of(tables)
+        if alarm.fired_s < tables.warmup_s
+        and alarm.resolved_s > tables.warmup_s + GRACE_S
+        and (not kind or kind in alarm.means)
+    ]
+    alarms = stuck + _alarms(tables)
+    # An alarm that belongs to several faults stands for the one that started last.
+    fault_of: dict[int, int] = {}
+    for position, number in belonging(alarms, faults):
+        fault_of[position] = max(number, fault_of.get(position, number))
+    true = {(alarms[position].rule, number) for position, number in fault_of.items() if position >= len(stuck)}
+    return len(true), len(alarms) - len(fault_of)
 
 
 def _precision(tables: Tables) -> float | None:
-    alarms = _alarms(tables)
-    return ratio(_true_count(alarms, tables), len(alarms))
+    true, false = _true_and_false(tables)
+    return ratio(true, true + false)
 
 
 def _false_alarms(tables: Tables) -> float | None:
-    alarms, machines = _alarms(tables), largest("machines", "shennong.cost")(tables)
-    if not machines:
-        return None
-    return tables.per_s(len(alarms) - _true_count(alarms, tables)) * _S_PER_DAY / machines
+    machines = largest("machines", "shennong.cost")(tables)
+    return tables.per_s(_true_and_false(tables)[1]) * _S_PER_DAY / machines if machines else None
 
 
 def _alarm_count(tables: Tables) -> float | None:
@@ -120,22 +142,17 @@ _FAULT_KINDS = Kinds("fault", _by_fault_kind)
 METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.recall_ratio",
-        "",
+        "ratio",
         "Share of the faults that were noticed: an alarm (shennong.alarm_fired) was raised for the part that was struck, "
-        "its machine or its rack, between faults.started and 5 minutes after faults.ended, or fired already when the "
-        "fault began. For one kind of faults ([disk-slow] after the name): an alarm of a rule that means this kind. A "
-        "lower bound where a fault that was not noticed could still have been when the run ended.",
+        "its machine or its rack, between faults.started and 5 minutes after faults.ended, or still fired for an earlier "
+        "fault of the same place. For one kind of faults ([disk-slow] after the name): an alarm of a rule that means "
+        "this kind. A lower bound where a fault that was not noticed could still have been when the run ended.",
         _recall,
         kinds=_FAULT_KINDS,
-    ),
-    Metric(
-        "shennong.precision_ratio",
-        "",
-        "Share of the alarms that were true: raised for a part that a fault of any kind had struck, for its machine or "
-        "its rack, while the fault lasted or up to 5 minutes later. For one kind of faults: of the alarms of rules that "
-        "mean this kind.",
-        _precision,
-        kinds=_FAULT_KINDS,
+        label="faults detected",
+        category="share",
+        better="higher",
+        headline=True,
     ),
     Metric(
         "shennong.detect_s",
@@ -145,6 +162,24 @@ METRICS: tuple[Metric, ...] = (
         _detect_s,
         statistics=True,
         kinds=_FAULT_KINDS,
+        label="time to detect",
+        category="duration",
+        better="lower",
+        headline=("p50", "p95"),
+    ),
+    Metric(
+        "shennong.precision_ratio",
+        "ratio",
+        "Share of the alarms that were true: raised for a part that a fault of any kind had struck, for its machine or "
+        "its rack, while the fault lasted or up to 5 minutes later. The true alarms of one rule for one fault count "
+        "once. A false alarm of the warm-up counts if it keeps firing. For one kind of faults: of the alarms of rules "
+        "that mean this kind.",
+        _precision,
+        kinds=_FAULT_KINDS,
+        label="alarm precision",
+        category="share",
+        better="higher",
+        headline=True,
     ),
     Metric(
         "shennong.false_alarms_per_machine_day",
@@ -153,6 +188,10 @@ METRICS: tuple[Metric, ...] = (
         "one kind of faults: those of rules that mean this kind.",
         _false_alarms,
         kinds=_FAULT_KINDS,
+        label="false alarms per machine-day",
+        category="rate",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "shennong.alarms_count",
@@ -160,14 +199,19 @@ METRICS: tuple[Metric, ...] = (
         "Number of shennong.alarm_fired facts after the warm-up. For one kind of faults: of rules that mean this kind.",
         _alarm_count,
         kinds=_FAULT_KINDS,
+        label="alarms fired",
+        category="total",
     ),
     Metric(
         "shennong.named_ratio",
-        "",
+        "ratio",
         "Share of the faults whose machine or rack was named as the most probable cause (shennong.diagnosed with rank 1) "
         "while the fault lasted or up to 5 minutes later.",
         _named,
         kinds=_FAULT_KINDS,
+        label="root cause ranked first",
+        category="share",
+        better="higher",
     ),
     Metric(
         "shennong.cpu_per_machine_cores",
@@ -175,17 +219,27 @@ METRICS: tuple[Metric, ...] = (
         "Processor time that monitoring spent in the simulation, on agents and servers, after the warm-up: per second "
         "and machine that is watched (shennong.cost).",
         _cpu_per_machine,
+        label="monitoring CPU per machine",
+        category="rate",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "shennong.sent_bytes_per_s",
         "B/s",
         "Bytes of the messages with samples, after the warm-up (shennong.cost).",
         _sent_bytes,
+        label="monitoring traffic",
+        category="rate",
+        better="lower",
     ),
     Metric(
         "shennong.lag_s",
         "s",
         "Mean time from a sample to its arrival at the subscriber, over all messages after the warm-up (shennong.cost).",
         _lag_s,
+        label="monitoring delivery delay",
+        category="duration",
+        better="lower",
     ),
 )

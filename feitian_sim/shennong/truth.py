@@ -126,7 +126,8 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
     """The pairs of an alarm and a fault that it notices, by their positions, in the order of the alarms.
 
     Of the faults to which an alarm belongs it notices those that last when it is raised; if none does, the one that ended
-    last. While it fires, it notices every related fault that begins.
+    last. While it fires and a fault explains that, it also notices the related faults that start. An alarm that is stuck
+    does not, nor does one for a rack or a role notice a new fault of one machine: neither gives an operator any news.
     """
     of_alarm: dict[int, list[int]] = {}
     for position, number in _related(alarms, faults):
@@ -137,7 +138,14 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
         if not found:
             continue
         lasting = [number for number in found if faults[number].end_s >= alarm.fired_s]
-        later = [number for number in related if alarm.fired_s < faults[number].start_s <= alarm.resolved_s]
+        later: list[int] = []
+        until_s, place = max(faults[number].last_s for number in found), place_of(alarm.subject)
+        for number in sorted(related, key=lambda number: faults[number].start_s):
+            fault = faults[number]
+            is_specific = "/" in place or place in fault.places
+            if is_specific and alarm.fired_s < fault.start_s <= min(alarm.resolved_s, until_s):
+                later.append(number)
+                until_s = max(until_s, fault.last_s)
         for number in (*(lasting or [max(found, key=lambda one: faults[one].end_s)]), *later):
             yield position, number
 

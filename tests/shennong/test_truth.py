@@ -188,10 +188,18 @@ def test_pairs_are_those_of_a_comparison_of_all_with_all() -> None:
             (("slow-disk", part(), float(draws.integers(0, 3600))) for _ in range(6)), key=lambda alarm: alarm[2]
         )
         found = of(run(faults, alarms))
-        true = sum(any(related(a[1], f[1]) and a[2] >= f[2] for f in faults) for a in alarms)
-        # No fault ends, and no alarm either: a true one also notices what begins later.
+        # No fault ends, and no alarm either: a true one also notices what begins later in its own place.
         is_true = {a: any(related(a[1], f[1]) and a[2] >= f[2] for f in faults) for a in alarms}
-        noticed = sum(any(related(a[1], f[1]) and is_true[a] for a in alarms) for f in faults)
-        assert found["shennong.precision_ratio"] == pytest.approx(true / 6)
+        noticed = sum(
+            any(related(a[1], f[1]) and is_true[a] and (a[2] >= f[2] or "/" in a[1] or a[1] == f[1]) for a in alarms)
+            for f in faults
+        )
+        # True alarms count once for each fault; each stands for the last that started before it.
+        faults.sort(key=lambda fault: fault[2])
+        true = {
+            max(n for n, f in enumerate(faults) if related(a[1], f[1]) and a[2] >= f[2]) for a in alarms if is_true[a]
+        }
+        false = sum(not is_true[a] for a in alarms)
+        assert found["shennong.precision_ratio"] == pytest.approx(len(true) / (len(true) + false))
         assert float(found["shennong.recall_ratio"]) == pytest.approx(noticed / 6)
         assert math.isfinite(found["shennong.detect_s.p50"])

@@ -2,11 +2,18 @@
 
 from __future__ import annotations
 
+import math
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Durations, Measured, Metric, Tables, count, lasted, ratio, rows
+from feitian_sim.kernel.intervals import lengths, longest_pause
+from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, lasted, ratio, rows
 
-_PAGE, _SAMPLED = "ace.page", "ace.sampled"
+_PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
+#: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
+_INSTANTS = 10_000
+#: A request in flight is overdue only after at least so many seconds. Source: own choice.
+_OVERDUE_S = 1.0
 _BEGAN, _ENDED = "ace.release_began", "ace.release_ended"
 
 
@@ -15,14 +22,42 @@ def _per_s(tables: Tables) -> Measured:
     return tables.per_s(len(found["time_s"])) if found else None
 
 
+def _in_flight_s(tables: Tables, **values: object) -> Floats:
+    """When the requests started that were in flight at the end of the run."""
+    return rows(tables.columns("run.unfinished"), ends_as=_PAGE, **values).get("start_s", np.zeros(0))
+
+
+def _outcomes(tables: Tables) -> tuple[int, int, int]:
+    """Numbers of requests after the warm-up: served, failed, and overdue (in flight for longer than any page took)."""
+    served = tables.settled(_PAGE, error="")
+    took_s = served["time_s"] - served["start_s"] if served else np.zeros(0)
+    overdue = np.count_nonzero(tables.duration_s - _in_flight_s(tables) > np.max(took_s, initial=_OVERDUE_S))
+    return len(took_s), len(tables.settled(_PAGE).get("time_s", ())) - len(took_s), int(overdue)
+
+
 def _errors(tables: Tables) -> Measured:
-    found = tables.settled(_PAGE)
-    return float(np.count_nonzero(found["error"] != "")) if found else None
+    _, failed, overdue = _outcomes(tables)
+    if overdue:
+        return AtLeast(failed, failed + overdue)
+    return float(failed) if tables.count(_PAGE) else None
 
 
 def _errors_ratio(tables: Tables) -> Measured:
-    found = tables.settled(_PAGE)
-    return ratio(float(np.count_nonzero(found["error"] != "")), len(found["error"])) if found else None
+    served, failed, overdue = _outcomes(tables)
+    requests = served + failed + overdue
+    return AtLeast(failed / requests, (failed + overdue) / requests) if overdue else ratio(failed, requests)
+
+
+def _longest_pause(tables: Tables) -> Measured:
+    pauses = []
+    for name in dict.fromkeys(tables.column(_PAGE, "application").tolist()):
+        pages = rows(tables.columns(_PAGE), application=name)
+        open_s, has_failed = _in_flight_s(tables, load=tuple(np.unique(pages["load"]))), pages["error"] != ""
+        start_s = np.concatenate([pages["start_s"], open_s])
+        end_s = np.concatenate([pages["time_s"], np.full(len(open_s), math.inf)])
+        served_s = pages["time_s"][~has_failed]
+        pauses.append(longest_pause(served_s, start_s, end_s, np.pad(has_failed, (0, len(open_s))), tables))
+    return max((pause for pause in pauses if pause is not None), default=None)
 
 
 def _retries(tables: Tables) -> Measured:
@@ -30,14 +65,35 @@ def _retries(tables: Tables) -> Measured:
     return float(np.sum(np.maximum(found["tries"] - 1, 0))) if found else None
 
 
+def _first_s(tables: Tables, *kinds: str) -> dict[tuple[str, str], float]:
+    """The time of the first fact of these kinds about each instance, by application and instance."""
+    found: dict[tuple[str, str], float] = {}
+    for kind in kinds:
+        columns = (tables.column(kind, name).tolist() for name in ("application", "instance", "time_s"))
+        for application, instance, time_s in zip(*columns, strict=True):
+            found[application, instance] = min(time_s, found.get((application, instance), math.inf))
+    return found
+
+
+def _left_s(tables: Tables) -> dict[tuple[str, str], float]:
+    return _first_s(tables, "ace.instance_leaving", "ace.instance_gone")
+
+
 def _instances(tables: Tables) -> Measured:
-    """Instances of all applications at each sample, those that leave left out."""
-    found = tables.settled(_SAMPLED)
-    if not found or not len(found["time_s"]):
+    ordered_s = _first_s(tables, _ORDERED, _SERVING)
+    if not ordered_s:
         return None
-    times_s, places = np.unique(found["time_s"], return_inverse=True)
-    there = found["starting"] + found["healthy"] + found["unhealthy"]
-    return np.bincount(places, weights=there, minlength=len(times_s))
+    left_s = [time_s for instance, time_s in _left_s(tables).items() if instance in ordered_s]
+    instants_s = tables.warmup_s + (np.arange(_INSTANTS) + 0.5) * (tables.duration_s - tables.warmup_s) / _INSTANTS
+    counts: Floats = np.searchsorted(sorted(ordered_s.values()), instants_s).astype(np.float64)
+    return counts - np.searchsorted(sorted(left_s), instants_s)
+
+
+def _starts(tables: Tables) -> Measured:
+    over = _first_s(tables, _SERVING) | _left_s(tables)
+    found = [(time_s, math.inf) for instance, time_s in _first_s(tables, _ORDERED).items() if instance not in over]
+    found += zip(tables.column(_SERVING, "start_s").tolist(), tables.column(_SERVING, "time_s").tolist(), strict=True)
+    return lengths(found, tables) if found else None
 
 
 def _releases(tables: Tables) -> Measured:
@@ -55,10 +111,15 @@ def _releases(tables: Tables) -> Measured:
 
 METRICS: tuple[Metric, ...] = (
     Metric(
-        "ace.pages_per_s",
-        "1/s",
-        "Pages that users got, over the time after the warm-up (ace.page with an empty error).",
-        _per_s,
+        "ace.errors_ratio",
+        "ratio",
+        "Share of the requests after the warm-up that had an error (ace.page). A lower bound if requests were overdue at "
+        "the end (ace.errors_count).",
+        _errors_ratio,
+        label="page error rate",
+        category="share",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "ace.page_latency_s",
@@ -68,39 +129,82 @@ METRICS: tuple[Metric, ...] = (
         lasted(_PAGE, settled=True, error=""),
         statistics=True,
         tail=True,
+        label="page latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
+    ),
+    Metric(
+        "ace.longest_pause_s",
+        "s",
+        "Longest time after the warm-up in which users requested pages of an application and none was served (ace.page). "
+        "If none had been served since, it is a lower bound.",
+        _longest_pause,
+        label="longest time without a page",
+        category="duration",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "ace.rolled_back_count",
+        "",
+        "Versions that were taken back, since they did not get healthy or answered with errors (ace.release_ended).",
+        count(_ENDED, if_any=_BEGAN, outcome="rolled-back"),
+        label="ACE releases rolled back",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "ace.instances_count",
+        "",
+        "Instances of all applications over the time after the warm-up, from their order until they start to leave "
+        "(ace.instance_ordered, ace.instance_leaving), counted at 10,000 evenly spaced instants.",
+        _instances,
+        statistics=True,
+        label="application instances",
+        category="level",
+        better="lower",
+        headline=("mean",),
+    ),
+    Metric(
+        "ace.pages_per_s",
+        "1/s",
+        "Pages that users got, over the time after the warm-up (ace.page with an empty error).",
+        _per_s,
+        label="pages served",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "ace.errors_count",
         "",
-        "Requests of users that ended with an error after the warm-up: a status of HTTP, or no answer (ace.page).",
+        "Requests of users that ended with an error after the warm-up: a status of HTTP, or no answer (ace.page). "
+        "A lower bound if requests were overdue at the end: in flight for over 1 s, and longer than any page took.",
         _errors,
-    ),
-    Metric(
-        "ace.errors_ratio",
-        "",
-        "Share of the requests that ended after the warm-up and had an error (ace.page).",
-        _errors_ratio,
+        label="page errors",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "ace.retries_count",
         "",
         "Times that routers sent a request to another instance after the warm-up, since one had not answered (ace.page).",
         _retries,
-    ),
-    Metric(
-        "ace.instances_count",
-        "",
-        "Instances of all applications at each sample after the warm-up, with those that start and without those that "
-        "leave (ace.sampled).",
-        _instances,
-        statistics=True,
+        label="ACE router retries",
+        category="total",
+        better="lower",
     ),
     Metric(
         "ace.start_s",
         "s",
-        "Time from the order of each instance until it serves (ace.instance_serving).",
-        lasted("ace.instance_serving"),
+        "Time from the order of each instance until it serves (ace.instance_serving). One that was still starting counts "
+        "with the time until the end of the run.",
+        _starts,
         statistics=True,
+        label="application instance start time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "ace.release_s",
@@ -109,11 +213,8 @@ METRICS: tuple[Metric, ...] = (
         "ace.release_ended). One that is under way at the end of the run counts with the time until then.",
         _releases,
         statistics=True,
-    ),
-    Metric(
-        "ace.rolled_back_count",
-        "",
-        "Versions that were taken back, since they did not get healthy or answered with errors (ace.release_ended).",
-        count(_ENDED, if_any=_BEGAN, outcome="rolled-back"),
+        label="ACE release time",
+        category="duration",
+        better="lower",
     ),
 )
