@@ -122,9 +122,10 @@ class PauseChanged(Fact):
 
 @fact("dayu.node_away")
 class NodeAway(Fact):
-    """A machine did not answer for too long: rollouts go on without it."""
+    """A machine did not answer for too long: rollouts go on without it. ``since_ns``: when its silence started."""
 
     machine: str
+    since_ns: int
 
 
 @fact("dayu.node_back")

@@ -60,9 +60,9 @@ class DatabaseHistory:
 
     def _tell_away(self, away: Mapping[str, int]) -> None:
         before, self._away = self._away, dict(away)
-        for machine in away:
+        for machine, since_ns in away.items():
             if machine not in before:
-                self._sim.emit(NodeAway(machine))
+                self._sim.emit(NodeAway(machine, since_ns))
         for machine, since_ns in before.items():
             if machine not in away:
                 self._sim.emit(NodeBack(machine, self._sim.now - since_ns))

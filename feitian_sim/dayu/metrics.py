@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from math import floor, log2
+from math import floor, inf, log2
 from typing import Any
 
 import numpy as np
 
+from feitian_sim.kernel.intervals import Interval, lengths
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Kinds, Metric, Tables, count, lasted, rows
 from feitian_sim.runtime.packages.metrics import package_metrics
 
@@ -17,20 +18,37 @@ _INSTALLED = "dayu.installed"
 
 
 def _down_s(tables: Tables) -> Durations | None:
-    columns = tables.columns(_INSTALLED)
-    return Durations(np.asarray(columns["down_s"], dtype=np.float64)) if columns else None
+    """A process whose new version does not serve stays down until an install succeeds."""
+    new_roles = {role for role, version in tables.lookup("dayu.role_listed", "role", "version").items() if not version}
+    found: list[Interval] = []
+    down_since_s: dict[tuple[str, str], float] = {}
+    has_served: set[tuple[str, str]] = set()
+    installs = _tuples(tables.columns(_INSTALLED), "machine", "role", "time_s", "down_s", "error")
+    for machine, role, time_s, down_s, error in installs:
+        process = machine, role
+        if role in new_roles and process not in has_served:
+            # Nobody depends on a process that has never served.
+            has_served.update(() if error else (process,))
+        elif not error:
+            found.append((down_since_s.pop(process, time_s - down_s), time_s))
+        elif down_s:
+            down_since_s.setdefault(process, time_s - down_s)
+    found += [(since_s, inf) for since_s in down_since_s.values()]
+    return lengths(found, tables) if found else None
 
 
 def _away_s(tables: Tables) -> Durations | None:
     """Machines that are away at the end count with the time until then."""
-    left, back = tables.columns("dayu.node_away"), tables.columns("dayu.node_back")
+    left = tables.columns("dayu.node_away")
     if not left:
         return None
-    since_s = dict(zip(left["machine"].tolist(), left["time_s"].tolist(), strict=True))
-    for machine, time_s in zip(back["machine"].tolist(), back["time_s"].tolist(), strict=True) if back else ():
-        if since_s.get(machine, time_s) < time_s:
-            del since_s[machine]
-    open_s = tables.duration_s - np.array(list(since_s.values()), dtype=np.float64)
+    back_s = tables.lookup("dayu.node_back", "machine", "time_s")
+    since_s = [
+        since_s
+        for machine, time_s, since_s in _tuples(left, "machine", "time_s", "since_s")
+        if back_s.get(machine, -inf) <= time_s
+    ]
+    open_s = tables.duration_s - np.array(since_s, dtype=np.float64)
     return Durations(np.asarray(tables.column("dayu.node_back", "away_s"), dtype=np.float64), open_s)
 
 
@@ -55,7 +73,14 @@ def _hit(tables: Tables) -> float | None:
         for machine, role, version in _tuples(tables.columns(_INSTALLED), "machine", "role", "version")
         if f"{role.partition('.')[0]} {version}" in kept
     }
-    return float(sum(aborted.values()) + len(machines))
+    hit = float(sum(aborted.values()) + len(machines))
+    # A rollout in progress may take its defect to more machines.
+    last_releases = begun["versions"][-1].split(", ") if begun else ()
+    return AtLeast(hit) if _is_in_progress(tables) and not kept.isdisjoint(last_releases) else hit
+
+
+def _is_in_progress(tables: Tables) -> bool:
+    return tables.count("dayu.rollout_begun") > tables.count(_ENDED)
 
 
 def _tuples(columns: Mapping[str, Column], *names: str) -> list[tuple[Any, ...]]:
@@ -68,6 +93,9 @@ def _by_module(tables: Tables) -> dict[str, Tables]:
     def of(module: str) -> Tables:
         def read(kind: str) -> Mapping[str, Column]:
             columns = tables.columns(kind)
+            if kind == "dayu.rollout_begun" and not roles[-1].startswith(f"{module}."):
+                # Only the module of the last batch can be in progress.
+                return {}
             if "role" not in columns:
                 return columns
             ours = np.char.startswith(columns["role"].astype(str), f"{module}.")
@@ -81,7 +109,10 @@ def _by_module(tables: Tables) -> dict[str, Tables]:
 
 def _phase_s(tables: Tables) -> float | None:
     ordered_s, installed_s = tables.column(_ORDERED, "time_s"), tables.column(_INSTALLED, "time_s")
-    return float(np.max(installed_s) - np.min(ordered_s)) if len(ordered_s) and len(installed_s) else None
+    if not len(ordered_s):
+        return None
+    took_s = float(np.max(installed_s, initial=ordered_s[-1]) - ordered_s[0])
+    return AtLeast(took_s) if _is_in_progress(tables) else took_s
 
 
 def _first_file_s(tables: Tables) -> float | None:
@@ -99,14 +130,19 @@ def _first_file_s(tables: Tables) -> float | None:
 def _spread_ratio(tables: Tables) -> float | None:
     """The largest ratio of all packages that have come to more than one machine."""
     fetched, listed = tables.columns("dayu.package_fetched"), tables.columns("dayu.package_listed")
-    found = []
+    found: list[float] = []
+    is_open = False
     for place, package in enumerate(listed["package"].tolist() if fetched else ()):
         took_s = rows(fetched, package=package)["took_s"]
+        pending = rows(tables.columns("run.unfinished"), ends_as="dayu.package_fetched", what=package)
+        open_s = tables.duration_s - pending.get("start_s", np.zeros(0))
+        took_s = np.concatenate([took_s, open_s])
         if len(took_s) > 1:
             rounds = 1 + floor(log2(len(took_s))) / listed["pieces"][place]
             best_s = rounds * listed["size_bytes"][place] / listed["card_bytes_per_s"][place]
             found.append(float(np.max(took_s) / best_s))
-    return max(found, default=None)
+            is_open = is_open or bool(len(open_s))
+    return AtLeast(max(found)) if is_open else max(found, default=None)
 
 
 METRICS: tuple[Metric, ...] = (
@@ -117,14 +153,83 @@ METRICS: tuple[Metric, ...] = (
         "counts with the time until the end of the run.",
         lasted(_ENDED, "began_s"),
         statistics=True,
+        label="rollout time",
+        category="duration",
+        better="lower",
+        headline=("max",),
+    ),
+    Metric(
+        "dayu.rolled_back_count",
+        "",
+        "Rollouts that were rolled back to the previous version (dayu.rollout_ended: rolled-back).",
+        count(_ENDED, if_any="dayu.rollout_begun", outcome="rolled-back"),
+        label="rollouts rolled back",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "dayu.stopped_count",
+        "",
+        "Rollouts that were stopped without a rollback (dayu.rollout_ended: stopped).",
+        count(_ENDED, if_any="dayu.rollout_begun", outcome="stopped"),
+        label="rollouts stopped",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "dayu.machines_hit_count",
+        "",
+        "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended), or a release with a defect "
+        "(dayu.bad_release) whose rollout completed or had not ended (dayu.installed).",
+        _hit,
+        label="machines with a bad version",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "dayu.completed_count",
+        "",
+        "Rollouts that completed with the new version (dayu.rollout_ended: done).",
+        count(_ENDED, if_any="dayu.rollout_begun", outcome="done"),
+        label="rollouts completed",
+        category="total",
+        better="higher",
+        headline=True,
+    ),
+    Metric(
+        "dayu.down_s",
+        "s",
+        "Time for which a process did not serve because it got another version (dayu.installed). If that version "
+        "did not serve, until an install succeeded or the run ended. The first deployment of a role does not count.",
+        _down_s,
+        statistics=True,
+        label="process downtime in a rollout",
+        category="duration",
+        better="lower",
+        headline=("max",),
+    ),
+    Metric(
+        "dayu.installed_count",
+        "",
+        "Processes that got another version (dayu.installed without an error).",
+        count(_INSTALLED, error=""),
+        label="processes installed or upgraded",
+        category="total",
+        headline=True,
     ),
     Metric(
         "dayu.phase_s",
         "s",
         "Time from the first batch (dayu.batch_ordered) until the last process had its version (dayu.installed). For one "
-        "module ([pangu] after the name): of its processes.",
+        "module ([pangu] after the name): of its processes. A lower bound while the rollout is in progress.",
         _phase_s,
         kinds=Kinds("module", _by_module),
+        label="rollout phase time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "dayu.first_file_s",
@@ -132,13 +237,9 @@ METRICS: tuple[Metric, ...] = (
         "Time from the order to deploy the platform (dayu.rollout_begun) until the first file was written "
         "(pangu.operation).",
         _first_file_s,
-    ),
-    Metric(
-        "dayu.down_s",
-        "s",
-        "Time for which a process did not serve because it got another version (dayu.installed).",
-        _down_s,
-        statistics=True,
+        label="deployment until the first file",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "dayu.away_s",
@@ -147,25 +248,18 @@ METRICS: tuple[Metric, ...] = (
         "(dayu.node_back). One that had not returned counts with the time until the end of the run.",
         _away_s,
         statistics=True,
-    ),
-    Metric(
-        "dayu.machines_hit_count",
-        "",
-        "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended), or a release with a defect "
-        "(dayu.bad_release) whose rollout completed or had not ended (dayu.installed).",
-        _hit,
-    ),
-    Metric(
-        "dayu.installed_count",
-        "",
-        "Processes that got another version (dayu.installed without an error).",
-        count(_INSTALLED, error=""),
+        label="node offline in a rollout",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "dayu.refused_count",
         "",
         "Rollouts that were refused before anything was touched (dayu.rollout_refused).",
         count("dayu.rollout_refused", if_any="dayu.rollout_begun"),
+        label="rollouts rejected",
+        category="total",
+        better="lower",
     ),
     Metric(
         "dayu.spread_over_best_ratio",
@@ -175,6 +269,9 @@ METRICS: tuple[Metric, ...] = (
         "pieces. Of several packages the largest. Disks that are slower than network cards make it larger. Source: "
         "Mundinger, Weber and Weiss, Journal of Scheduling 11 (2008).",
         _spread_ratio,
+        label="package spread over optimum",
+        category="level",
+        better="lower",
     ),
     *package_metrics("dayu", "the order to install a package on a machine", "the one machine that has all packages"),
 )

@@ -65,7 +65,7 @@ def test_a_careful_rollout_is_right():
         ProcessStarted("r0/m1", CHUNKS, 2, "1.1"),
         _batch(1, "r1/m0 r1/m1"),
         *_upgraded("r1/m0", CHUNKS),
-        NodeAway("r1/m1"),
+        NodeAway("r1/m1", 0),
         RolloutEnded(1, "upgrade", "done", 0, 3, ""),
     )
     assert all(judged.values()), judged

@@ -9,12 +9,15 @@ from feitian_sim.kernel.metric import Tables, measure
 
 
 def test_a_machine_that_has_not_returned_is_still_away() -> None:
-    """One returns and leaves again; another returns for good."""
+    """One returns and leaves again; another returns for good. The time counts from the start of the silence."""
     facts = {
-        "dayu.node_away": {"time_s": np.array([10.0, 12.0, 50.0]), "machine": np.array(["m0", "m1", "m0"], object)},
+        "dayu.node_away": {
+            "time_s": np.array([10.0, 12.0, 50.0]), "machine": np.array(["m0", "m1", "m0"], object),
+            "since_s": np.array([9.0, 11.0, 49.0]),
+        },
         "dayu.node_back": {
             "time_s": np.array([20.0, 30.0]), "machine": np.array(["m0", "m1"], object), "away_s": np.array([11.0, 19.0]),
         },
     }  # fmt: skip
     found = measure(METRICS, Tables(lambda kind: facts.get(kind, {}), duration_s=100))
-    assert (found["dayu.away_s.count"], found["dayu.away_s.open"], found["dayu.away_s.max"]) == (2, 1, 50)
+    assert (found["dayu.away_s.count"], found["dayu.away_s.open"], found["dayu.away_s.max"]) == (2, 1, 51)

@@ -30,12 +30,17 @@ def package_metrics(subsystem: str, since: str, source: str) -> tuple[Metric, Me
             "of the run.",
             took,
             statistics=True,
+            label=f"{subsystem.capitalize()} package download",
+            category="duration",
+            better="lower",
         ),
         Metric(
             f"{subsystem}.package_peers_ratio",
-            "",
+            "ratio",
             f"Share of the bytes of packages that machines got from other machines, not from {source}, after the warm-up "
             f"({fetched}).",
             from_peers,
+            label=f"{subsystem.capitalize()} package bytes from peers",
+            category="share",
         ),
     )
