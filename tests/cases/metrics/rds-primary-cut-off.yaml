@@ -1,5 +1,5 @@
 # How long is the failover when the host of the primary loses its link at 40 s?
-# From 40 s until the standby serves, which is the time for which the clients see no commit.
+# From 40 s until the standby serves, not from when the old primary notices that its lease has ended.
 name: rds-primary-cut-off
 duration: 80s
 warmup: 30s
@@ -14,6 +14,6 @@ ecs: {}
 rds:
   databases: [{name: db, replicas: 1, dataset: {kind: bank}}]
 load:
-  - {kind: rds-bank, database: db, clients: 2, think: 200ms}
+  - {kind: rds-bank, database: db, clients: 2, think: 200ms, operations: 1000}
 faults:
   - {kind: link-loss, at: 40s, target: {leader: rds.agent}}
