@@ -33,7 +33,9 @@ def flows_failed(tables: Tables) -> Measured:
 
 def carried_bytes(link_class: str, tables: Tables) -> Measured:
     """Bytes that the links of a class carried from the last sample of the warm-up to the last of the run."""
-    return tables.growth("hardware.traffic", "bytes", link_class=link_class)
+    carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
+    # A lower bound while a background transfer, such as a repair, is unfinished.
+    return None if carried is None else tables.bounded(carried, "hardware.traffic")
 
 
 def energy_kwh(tables: Tables) -> float | None:

@@ -281,6 +281,10 @@ class Tables:
         """An amount over the time after the warm-up."""
         return amount / max(1e-9, self.duration_s - self.warmup_s)
 
+    def bounded(self, amount: float, ends_as: str, *what: str) -> float:
+        """A total, as a lower bound if work that adds to it is unfinished; arguments as for :meth:`durations`."""
+        return amount if self.durations(None, ends_as, *what) is None else AtLeast(amount)
+
     def durations(self, ended: Column | None, ends_as: str, *what: str) -> Durations | None:
         """Durations that ended, with the open ones (run.unfinished): those whose end is a fact of the kind ``ends_as``.
 

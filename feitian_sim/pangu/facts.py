@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from feitian_sim.kernel import Fact, fact
 
+#: In ``run.unfinished``, the load of operations that the platform's own services have started.
+SERVICES = "(services)"
+
 
 @fact("pangu.operation")
 class Operation(Fact):
@@ -202,10 +205,23 @@ class ShortChunks(Fact):
     chunks: int
 
 
+@fact("pangu.at_risk", canonical=False)
+class AtRisk(Fact):
+    """Whether any sealed chunk is missing a replica, or any stripe a piece, from ``since_ns`` on; by ground truth.
+
+    A replica is missing if it is destroyed or corrupt, or if its chunk server is down, paused or cut off from the
+    masters. The fact may be emitted before or after ``since_ns``. A run starts with full redundancy.
+    """
+
+    since_ns: int
+    at_risk: bool
+
+
 @fact("pangu.unserved", canonical=False)
 class Unserved(Fact):
-    """Number of chunks that have no undamaged replica on a living chunk server from now on, whatever the master knows."""
+    """Number of chunks that cannot be read or decoded from ``since_ns`` on; replicas count as in ``pangu.at_risk``."""
 
+    since_ns: int
     chunks: int
 
 
@@ -291,20 +307,27 @@ class ClientPaused(Fact):
 
 @fact("pangu.shortage", canonical=False)
 class Shortage(Fact):
-    """Sampled: replicas that the master knows to be missing of the chunks of all files, lost chunks included."""
+    """Sampled: replicas that the master knows to be missing of the chunks of all files, lost chunks included.
+
+    ``replicas`` is counted in its table of locations. ``expected`` is its running balance: replicas found missing, less
+    those that were restored, came back or were deleted. A new master emits none until it has heard from all servers.
+    """
 
     replicas: int
+    expected: int
 
 
 @fact("pangu.survival", canonical=False)
 class Survival(Fact):
     """At the end: sealed chunks in the namespace, and how many have no good replica on any disk that has not failed.
 
-    Disks of machines that are down count: what is on them may come back.
+    Disks of machines that are down count: what is on them may come back. ``under_replicated``: chunks of files that
+    are missing a replica on the machines that are up, or whose stripe is missing a piece; lost ones included.
     """
 
     chunks: int
     lost: int
+    under_replicated: int
 
 
 @fact("pangu.promises", canonical=False)

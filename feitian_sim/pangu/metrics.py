@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Mapping
 from functools import partial
 
 import numpy as np
@@ -16,17 +17,48 @@ from feitian_sim.kernel.metric import (
     count,
     failovers,
     largest,
-    total,
 )
+from feitian_sim.pangu.facts import SERVICES
 
 _OPERATION = "pangu.operation"
+_PAUSED = "pangu.client_paused"
+_UNFINISHED = "run.unfinished"
 _REPAIR = "pangu.repair"
+_AT_RISK = "pangu.at_risk"
 #: Operations for which users of online services wait: appends to logs, and those of random access files.
 _ONLINE = ("append", "block-read", "block-write", "block-flush")
+_REPAIR_HEADLINES: dict[str, tuple[str, ...]] = {
+    "read": ("p99",),
+    "write": ("p99",),
+    "append": ("p50", "p99", "p999"),
+    "block-read": ("p50", "p99", "p999"),
+}
 _LOSSES = ("pangu.server_dead", "pangu.replicas_lost", "pangu.corruption_found")
 
 
 # Operations of clients
+
+
+def _of_clients(compute: Callable[[Tables], Measured], *, services: bool = False) -> Callable[[Tables], Measured]:
+    """Compute a metric from the operations of the user's loads only, or from those of set-up and services only."""
+
+    def measured(tables: Tables) -> Measured:
+        def read(kind: str) -> Mapping[str, Column]:
+            columns = tables.columns(kind)
+            if not columns or kind not in (_OPERATION, _PAUSED, _UNFINISHED):
+                return columns
+            if kind == _UNFINISHED:
+                is_other_work = ~np.isin(columns["ends_as"].astype(str), (_OPERATION, _PAUSED))
+                keep = is_other_work | ((columns["load"] == SERVICES) == services)
+            else:
+                keep = (columns["load"] == "") == services
+            if keep.all():
+                return columns
+            return {name: column[keep] for name, column in columns.items()} if keep.any() else {}
+
+        return compute(Tables(read, duration_s=tables.duration_s, warmup_s=tables.warmup_s))
+
+    return measured
 
 
 def latency_s(op: str, tables: Tables) -> Durations | None:
@@ -66,8 +98,7 @@ def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
 
 def operations_failed(tables: Tables) -> Measured:
     """Operations that ended with an error after the warm-up."""
-    failed = tables.settled(_OPERATION, ok=False)
-    return float(len(failed["time_s"])) if failed else None
+    return float(len(tables.settled(_OPERATION, ok=False).get("time_s", ())))
 
 
 def operations_open(tables: Tables) -> float | None:
@@ -78,7 +109,7 @@ def operations_open(tables: Tables) -> float | None:
 
 def longest_pause_s(tables: Tables) -> Measured:
     """The longest time for which one client's operation made no progress."""
-    pauses = tables.durations(tables.column("pangu.client_paused", "pause_s"), "pangu.client_paused")
+    pauses = tables.durations(tables.column(_PAUSED, "pause_s"), _PAUSED)
     if pauses is not None and len(pauses):
         return pauses.longest()
     return None if operations_open(tables) is None else 0.0
@@ -103,6 +134,22 @@ def repair_latency_s(op: str, tables: Tables) -> Measured:
 
 
 # Losses and repairs
+
+
+def time_at_risk_s(tables: Tables) -> float:
+    """Seconds in which any chunk was missing a replica; a lower bound if one still is at the end."""
+    spans_s = np.diff(tables.column(_AT_RISK, "since_s"), append=tables.duration_s)
+    total_s = float(np.sum(spans_s * tables.column(_AT_RISK, "at_risk")))
+    return AtLeast(total_s) if tables.last(_AT_RISK, "at_risk") else total_s
+
+
+def repair_total(amount: float, tables: Tables) -> float:
+    """A total over repairs, as a lower bound while repairs are open or a failure is yet to be detected."""
+    return tables.bounded(amount, "hardware.traffic", "repair")
+
+
+def _has_repairs(tables: Tables) -> bool:
+    return tables.count(_REPAIR) > 0 or isinstance(repair_total(0.0, tables), AtLeast)
 
 
 def detection_s(tables: Tables) -> Measured:
@@ -141,24 +188,12 @@ def restored_s(tables: Tables) -> float | None:
     """Seconds from the first detection of a loss to the end of the last repair; a lower bound while replicas lack."""
     losses = np.concatenate([tables.column(kind, "time_s") for kind in _LOSSES])
     if not len(losses):
-        since_s = _short_since_s(tables)
-        return None if since_s is None else AtLeast(tables.duration_s - since_s)
+        return AtLeast(0.0) if tables.last(_AT_RISK, "at_risk") else None
     first_s = float(np.min(losses))
     if replicas_missing(tables) or tables.durations(None, _REPAIR) is not None:
         return AtLeast(tables.duration_s - first_s)
     last_s = float(np.max(tables.column(_REPAIR, "time_s"), initial=-np.inf))
     return None if last_s < first_s else last_s - first_s
-
-
-def _short_since_s(tables: Tables) -> float | None:
-    """The first of the last samples in a row in which chunks lacked replicas; None if none does at the end."""
-    columns = tables.columns("pangu.redundancy")
-    if not columns:
-        return None
-    short = (columns["missing"] > 0) & (columns["chunks"] > 0)
-    whole_s = np.setdiff1d(columns["time_s"], columns["time_s"][short])
-    after = columns["time_s"][columns["time_s"] > np.max(whole_s, initial=-np.inf)]
-    return float(after[0]) if len(after) else None
 
 
 def repair_bytes_per_s(tables: Tables) -> Measured:
@@ -169,22 +204,11 @@ def repair_bytes_per_s(tables: Tables) -> Measured:
 
 def replicas_missing(tables: Tables) -> Measured:
     """Replicas that chunks lack at the end, counted on the disks."""
-    missing, chunks = _redundancy_at_end(tables)
-    return float(np.sum(missing * chunks)) if len(missing) else None
-
-
-def chunks_short(tables: Tables) -> Measured:
-    """Chunks that lack replicas at the end, counted on the disks."""
-    missing, chunks = _redundancy_at_end(tables)
-    return float(np.sum(chunks[missing > 0])) if len(missing) else None
-
-
-def _redundancy_at_end(tables: Tables) -> tuple[Column, Column]:
     columns = tables.columns("pangu.redundancy")
     if not columns:
-        return np.zeros(0), np.zeros(0)
+        return None
     last = columns["time_s"] == columns["time_s"][-1]
-    return columns["missing"][last], columns["chunks"][last]
+    return float(np.sum(columns["missing"][last] * columns["chunks"][last]))
 
 
 def corruptions_unrepaired(tables: Tables) -> float:
@@ -198,29 +222,10 @@ def chunks_lost(tables: Tables) -> Measured:
     return float(len(np.unique(tables.column("pangu.chunk_lost", "chunk")))) if surveyed is None else surveyed
 
 
-def replicas_returned(tables: Tables) -> float:
-    """Replicas that came back with servers that had been declared dead, and were kept."""
-    dead, back = tables.columns("pangu.server_dead"), tables.columns("pangu.server_returned")
-    if not dead or not back:
-        return 0.0
-    kept = 0.0
-    for server in dict.fromkeys(dead["server"]):
-        deaths = dead["time_s"][dead["server"] == server]
-        mine = back["server"] == server
-        kept_at = dict(zip(back["time_s"][mine].tolist(), back["kept"][mine].tolist(), strict=True))
-        # Of several returns after one death only the first brings replicas back.
-        firsts = {min((time_s for time_s in kept_at if time_s >= death), default=None) for death in deaths.tolist()}
-        kept += sum(kept_at[time_s] for time_s in sorted(time_s for time_s in firsts if time_s is not None))
-    return kept
-
-
 def replicas_unaccounted(tables: Tables) -> Measured:
-    """Replicas found missing that were neither restored, nor came back, nor are missing at the end."""
-    missing = tables.last("pangu.shortage", "replicas")
-    if missing is None:
-        return None
-    settled = tables.total(_REPAIR, "chunks") + replicas_returned(tables) + missing
-    return tables.total("pangu.replicas_lost", "replicas") - settled
+    """The largest gap between the master's running balance of missing replicas and a count of them."""
+    gaps = tables.column("pangu.shortage", "expected") - tables.column("pangu.shortage", "replicas")
+    return float(np.max(np.abs(gaps))) if len(gaps) else None
 
 
 def acknowledged_lost(tables: Tables) -> Measured:
@@ -235,44 +240,90 @@ def _named(op: str) -> str:
 
 METRICS: tuple[Metric, ...] = (
     Metric(
-        "pangu.write_bytes_per_s",
-        "B/s",
-        "Bytes of writes and appends that succeeded and ended after the warm-up, over the time after the warm-up.",
-        partial(bytes_per_s, ("write", "append")),
+        "pangu.time_at_risk_s",
+        "s",
+        "Time in which at least one sealed chunk was missing a replica, or a stripe a piece: from the fault, detection "
+        "included, to full redundancy, summed over all incidents (pangu.at_risk). It is exact, by ground truth: a "
+        "replica is missing while it is destroyed or corrupt, or its chunk server is down, paused or cut off from the "
+        "masters. A lower bound if redundancy is not full at the end of the run, as after a loss of data.",
+        time_at_risk_s,
+        label="time at risk",
+        category="duration",
+        better="lower",
+        headline=True,
     ),
     Metric(
-        "pangu.read_bytes_per_s",
-        "B/s",
-        "Bytes of reads that succeeded and ended after the warm-up, over the time after the warm-up.",
-        partial(bytes_per_s, ("read",)),
-    ),
-    Metric(
-        "pangu.write_span_bytes_per_s",
-        "B/s",
-        "Bytes of writes and appends that succeeded and ended after the warm-up, over the time from the start of the "
-        "first to the end of the last: the throughput of a fixed amount of work, stragglers included. While an operation "
-        "is open at the end of the run, the time until then.",
-        partial(span_bytes_per_s, ("write", "append")),
-    ),
-    Metric(
-        "pangu.read_span_bytes_per_s",
-        "B/s",
-        "Bytes of reads that succeeded and ended after the warm-up, over the time from the start of the first to the end "
-        "of the last, as in pangu.write_span_bytes_per_s.",
-        partial(span_bytes_per_s, ("read",)),
+        "pangu.chunks_lost",
+        "",
+        "Chunks without a good replica on any disk that has not failed, of machines up or down, at the end of the run "
+        "(pangu.survival; without it, the chunks in pangu.chunk_lost). The master's own view is in "
+        "pangu.chunk_unavailable and pangu.chunk_lost. A coded chunk is lost only if its stripe cannot decode it; "
+        "parities do not count.",
+        chunks_lost,
+        label="chunks lost",
+        category="loss",
+        better="lower",
+        headline=True,
     ),
     *(
         Metric(
             f"pangu.{_named(op)}_latency_s",
             "s",
-            f"Time from a client's call to its end, retries and waits included, of each {op} that succeeded and ended "
-            f"after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not ended "
-            "(run.unfinished) counts with the time until the end of the run.",
-            partial(latency_s, op),
+            f"Time from a client's call to its end, retries and waits included, of each {op} of a load that succeeded "
+            f"and ended after the warm-up (pangu.operation with op={op}: time_s - start_s). An operation that had not "
+            "ended (run.unfinished) counts with the time until the end of the run.",
+            _of_clients(partial(latency_s, op)),
+            label=f"Pangu {op.replace('-', ' ')} latency",
+            category="duration",
+            better="lower",
+            headline=("p99",) if op in ("read", "write") else False,
             statistics=True,
             tail=op in _ONLINE,
         )
-        for op in ("write", "read", *_ONLINE)
+        for op in ("read", "write", *_ONLINE)
+    ),
+    Metric(
+        "pangu.write_bytes_per_s",
+        "B/s",
+        "Bytes of the loads' writes and appends that succeeded and ended after the warm-up, over the time after the "
+        "warm-up. Those of the platform's services are in pangu.service_write_bytes_per_s.",
+        _of_clients(partial(bytes_per_s, ("write", "append"))),
+        label="Pangu write throughput",
+        category="rate",
+        better="higher",
+        headline=True,
+    ),
+    Metric(
+        "pangu.read_bytes_per_s",
+        "B/s",
+        "Bytes of the loads' reads that succeeded and ended after the warm-up, over the time after the warm-up. Those of "
+        "the platform's services are in pangu.service_read_bytes_per_s.",
+        _of_clients(partial(bytes_per_s, ("read",))),
+        label="Pangu read throughput",
+        category="rate",
+        better="higher",
+        headline=True,
+    ),
+    Metric(
+        "pangu.write_span_bytes_per_s",
+        "B/s",
+        "Bytes of the loads' writes and appends that succeeded and ended after the warm-up, over the time from the start "
+        "of the first to the end of the last: the throughput of a fixed amount of work, stragglers included. While an "
+        "operation is open at the end of the run, the time until then.",
+        _of_clients(partial(span_bytes_per_s, ("write", "append"))),
+        label="Pangu write rate while active",
+        category="rate",
+        better="higher",
+    ),
+    Metric(
+        "pangu.read_span_bytes_per_s",
+        "B/s",
+        "Bytes of the loads' reads that succeeded and ended after the warm-up, over the time from the start of the first "
+        "to the end of the last, as in pangu.write_span_bytes_per_s.",
+        _of_clients(partial(span_bytes_per_s, ("read",))),
+        label="Pangu read rate while active",
+        category="rate",
+        better="higher",
     ),
     *(
         Metric(
@@ -281,31 +332,56 @@ METRICS: tuple[Metric, ...] = (
             f"pangu.{_named(op)}_latency_s of the operations that ended while chunks were being repaired: from the first "
             "entry of a chunk into the repair queue (pangu.repair: queued_s) to the end of the last repair (time_s), or "
             "to the end of the run if repairs were still open.",
-            partial(repair_latency_s, op),
+            _of_clients(partial(repair_latency_s, op)),
+            label=f"{op.replace('-', ' ')} latency under repair",
+            category="duration",
+            better="lower",
+            headline=_REPAIR_HEADLINES.get(op, False),
             statistics=True,
             tail=op in _ONLINE,
         )
-        for op in ("write", "read", *_ONLINE)
+        for op in ("read", "write", *_ONLINE)
+    ),
+    *(
+        Metric(
+            f"pangu.service_{name}_bytes_per_s",
+            "B/s",
+            f"Bytes of the operations ({', '.join(ops)}) that belong to no load of Pangu, over the time after the "
+            "warm-up: the traffic of jobs, tables, objects, virtual disks and set-up. Repairs and moves do not count.",
+            _of_clients(partial(bytes_per_s, ops), services=True),
+            label=f"Pangu {name}s by services",
+            category="rate",
+        )
+        for name, ops in (("read", ("read", "block-read")), ("write", ("write", "append", "block-write")))
     ),
     Metric(
         "pangu.operations_failed_count",
         "",
-        "Number of pangu.operation facts with ok=false after the warm-up: the client gave up at its deadline, or the "
-        "request was refused for good.",
-        operations_failed,
+        "Operations of the loads that failed after the warm-up (pangu.operation with ok=false): the client gave up at "
+        "its deadline, or the request was rejected for good. Operations of set-up and of services do not count.",
+        _of_clients(operations_failed),
+        label="failed Pangu operations",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "pangu.operations_open_count",
         "",
-        "Operations of clients that had begun and not ended when the run did (run.unfinished).",
-        operations_open,
+        "Operations of the loads that had begun and not ended when the run did (run.unfinished).",
+        _of_clients(operations_open),
+        label="Pangu operations in flight",
+        category="level",
     ),
     Metric(
         "pangu.longest_pause_s",
         "s",
-        "The longest time for which one client's operation made no progress: the largest pangu.client_paused.pause_s, "
+        "The longest time for which an operation of a load made no progress: the largest pangu.client_paused.pause_s, "
         "from the first failed try until data was read or is safe, the operation ended or the run ended.",
-        longest_pause_s,
+        _of_clients(longest_pause_s),
+        label="longest Pangu client stall",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "pangu.detection_s",
@@ -313,6 +389,9 @@ METRICS: tuple[Metric, ...] = (
         "Time from hardware.machine_crashed to the next pangu.server_dead of the same machine, unless it has restarted "
         "before. A machine that is down at the end of the run and not yet declared dead counts with the time until then.",
         detection_s,
+        label="chunk server failure detection",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -323,6 +402,10 @@ METRICS: tuple[Metric, ...] = (
         "copies counts with the time until the end of the run, also if no copy is on a living server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,
+        label="chunk repair after detection",
+        category="duration",
+        better="lower",
+        headline=("p95",),
         statistics=True,
     ),
     Metric(
@@ -330,58 +413,70 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the first detection of a loss (server declared dead, replicas reported lost or corrupt) to the end of "
         "the last repair. While chunks still lack replicas at the end of the run, the time until then is a lower bound. "
-        "If no loss was detected, it counts from the first sample since which they have lacked them (pangu.redundancy).",
+        "It leaves out the time until detection and includes the time between incidents: see pangu.time_at_risk_s.",
         restored_s,
+        label="repair after detection",
+        category="duration",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "pangu.chunks_short_count",
         "",
-        "Chunks that lack one or more replicas on working disks of machines that are up, at the end of the run (the last "
-        "pangu.redundancy). A stripe that lacks pieces counts as one chunk, and its pieces as replicas.",
-        chunks_short,
+        "Chunks that are missing one or more replicas on working disks of machines that are up, at the end of the run "
+        "(pangu.survival). Under a code, all chunks of data in the stripes that are missing a piece.",
+        partial(Tables.last, kind="pangu.survival", column="under_replicated"),
+        label="under-replicated chunks",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "pangu.replicas_missing_count",
         "",
-        "Replicas that the chunks of pangu.chunks_short_count lack (the last pangu.redundancy: sum of missing times "
-        "chunks).",
+        "Replicas, or pieces of stripes, that the chunks of pangu.chunks_short_count are missing (the last "
+        "pangu.redundancy: sum of missing times chunks).",
         replicas_missing,
+        label="missing replicas",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "pangu.repair_bytes_per_s",
         "B/s",
         "Bytes copied by repairs over pangu.restored_s.",
         repair_bytes_per_s,
+        label="repair throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "pangu.repaired_bytes",
         "B",
         "Bytes copied by repairs (pangu.repair: sum of size_bytes); under a code more are read "
-        "(pangu.repair_read_bytes).",
-        total(_REPAIR, "size_bytes"),
+        "(pangu.repair_read_bytes). A lower bound while repair is unfinished.",
+        lambda tables: repair_total(tables.total(_REPAIR, "size_bytes"), tables) if _has_repairs(tables) else None,
+        label="data written by repair",
+        category="total",
     ),
     Metric(
         "pangu.chunks_repaired",
         "",
-        "Copies of chunks restored by repairs (pangu.repair: sum of chunks).",
-        lambda tables: tables.total(_REPAIR, "chunks"),
-    ),
-    Metric(
-        "pangu.chunks_lost",
-        "",
-        "Chunks without a good replica on any disk that has not failed, of machines up or down, at the end of the run "
-        "(pangu.survival; without it, the chunks in pangu.chunk_lost). The master's own view is in "
-        "pangu.chunk_unavailable and pangu.chunk_lost. A coded chunk is lost only if its stripe cannot decode it; "
-        "parities do not count.",
-        chunks_lost,
+        "Replicas, or pieces of stripes, restored by repairs (pangu.repair: sum of chunks). A lower bound while repair "
+        "is unfinished.",
+        lambda tables: repair_total(tables.total(_REPAIR, "chunks"), tables),
+        label="replicas repaired",
+        category="total",
     ),
     Metric(
         "pangu.chunks_unavailable_max",
         "",
-        "The largest number of chunks that had no undamaged replica on a living chunk server at one instant, whether the "
-        "master knew it or not (pangu.unserved). The chunks that the master knew of are in pangu.chunk_unavailable. A "
-        "coded chunk counts only while it cannot be decoded either.",
+        "The largest number of chunks that had no undamaged replica on a running, reachable chunk server at one instant, "
+        "whether the master knew it or not (pangu.unserved). The chunks that the master knew of are in "
+        "pangu.chunk_unavailable. A coded chunk counts only while it cannot be decoded either.",
         lambda tables: largest("chunks", "pangu.unserved")(tables) or 0.0,
+        label="peak unavailable chunks",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "pangu.replicas_affected_count",
@@ -389,29 +484,44 @@ METRICS: tuple[Metric, ...] = (
         "Replicas that the master found missing: on servers declared dead, on failed disks, or damaged "
         "(pangu.replicas_lost: sum of replicas).",
         lambda tables: tables.total("pangu.replicas_lost", "replicas"),
+        label="replicas found missing",
+        category="total",
     ),
     Metric(
         "pangu.replicas_unaccounted_count",
         "",
-        "pangu.replicas_affected_count less those restored (pangu.repair), those that came back with a server "
-        "(pangu.server_returned after pangu.server_dead: kept) and those still missing in the last pangu.shortage, lost "
-        "chunks included: 0 when every replica is accounted for. Replicas that a failed write left behind are restored "
-        "without having been found missing, so under writes it may be negative by their number.",
+        "Replicas that the master found missing, less those that were restored, came back with a server, were no longer "
+        "needed (their chunk was deleted or coded) or are still missing in its table of locations; the largest gap in "
+        "any pangu.shortage. A new master starts from what it finds missing. 0 when every replica is accounted for.",
         replicas_unaccounted,
+        label="replicas unaccounted for",
+        category="balance",
     ),
-    Metric("pangu.servers_dead_count", "", "Number of pangu.server_dead facts.", count("pangu.server_dead")),
+    Metric(
+        "pangu.servers_dead_count",
+        "",
+        "Number of pangu.server_dead facts.",
+        count("pangu.server_dead"),
+        label="chunk servers declared dead",
+        category="failure",
+        better="lower",
+    ),
     Metric(
         "pangu.servers_returned_count",
         "",
         "Number of pangu.server_returned facts: servers that registered again, after a restart, after silence, or with a "
         "new master.",
         count("pangu.server_returned"),
+        label="chunk servers re-registered",
+        category="total",
     ),
     Metric(
         "pangu.corruptions_found_count",
         "",
         "Number of pangu.corruption_found facts: replicas that failed their checksum when read, copied or scrubbed.",
         count("pangu.corruption_found"),
+        label="corrupt replicas found",
+        category="total",
     ),
     Metric(
         "pangu.corruptions_repaired_count",
@@ -419,6 +529,8 @@ METRICS: tuple[Metric, ...] = (
         "pangu.corruptions_found_count less pangu.corruptions_unrepaired_count: corrupt replicas whose chunk is back at "
         "full redundancy at the end of the run, or was deleted.",
         lambda tables: tables.count("pangu.corruption_found") - corruptions_unrepaired(tables),
+        label="corrupt replicas repaired",
+        category="total",
     ),
     Metric(
         "pangu.corruptions_unrepaired_count",
@@ -426,12 +538,18 @@ METRICS: tuple[Metric, ...] = (
         "Corrupt replicas that were found (pangu.corruption_found) and whose chunk is not back at full redundancy at the "
         "end of the run, counted on the disks (run.unfinished).",
         corruptions_unrepaired,
+        label="corrupt replicas not repaired",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "pangu.wrong_bytes_count",
         "",
         "Number of pangu.wrong_bytes facts: reads whose bytes passed every checksum and were not those acknowledged.",
         count("pangu.wrong_bytes"),
+        label="reads with wrong data",
+        category="loss",
+        better="lower",
     ),
     Metric(
         "pangu.acknowledged_lost_count",
@@ -440,6 +558,9 @@ METRICS: tuple[Metric, ...] = (
         "with an acknowledged extent that no working disk holds undamaged, at the end of the run (counted on the disks "
         "themselves: the last pangu.promises, lost_metadata + lost_bytes).",
         acknowledged_lost,
+        label="files with lost writes",
+        category="loss",
+        better="lower",
     ),
     Metric(
         "pangu.failover_s",
@@ -447,6 +568,10 @@ METRICS: tuple[Metric, ...] = (
         "Time from the end of an active master (pangu.master_stopped) until the next one serves (pangu.master_ready), or "
         "until the end of the run.",
         partial(failovers, "pangu.master_stopped", "pangu.master_ready"),
+        label="Pangu master failover",
+        category="duration",
+        better="lower",
+        headline=("max",),
         statistics=True,
     ),
     Metric(
@@ -455,6 +580,9 @@ METRICS: tuple[Metric, ...] = (
         "Time that each elected master needed to recover its state from the log (pangu.master_ready). One that still "
         "recovers at the end of the run counts with the time since its election.",
         lambda tables: tables.durations(tables.columns("pangu.master_ready").get("recovery_s"), "pangu.master_ready"),
+        label="Pangu master log replay",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
 )

@@ -14,6 +14,15 @@ _BALANCE = "pangu.balance"
 _HOT = "pangu.chunk_hot"
 
 
+def _move_total(amount: float, tables: Tables) -> float:
+    """A total over moves, as a lower bound while a move or a drain is unfinished."""
+    return tables.bounded(tables.bounded(amount, _MOVE), "pangu.drained")
+
+
+def _moved_bytes(tables: Tables, **values: object) -> float:
+    return sum(tables.total(kind, "size_bytes", **values) for kind in (_MOVE, _BATCH))
+
+
 def balancing_s(tables: Tables) -> Measured:
     """Seconds from the start of the first move for balance to the end of the last."""
     moves, still = (
@@ -69,26 +78,41 @@ METRICS: tuple[Metric, ...] = (
         "pangu.moves_count",
         "",
         "Number of pangu.move facts: replicas moved from one server to another, for balance or from a server that is "
-        "being drained. In the batched model, the sum of pangu.move_batch: moves.",
-        lambda tables: tables.count(_MOVE) + tables.total(_BATCH, "moves"),
+        "being drained. In the batched model, the sum of pangu.move_batch: moves. A lower bound while moves are open.",
+        lambda tables: _move_total(tables.count(_MOVE) + tables.total(_BATCH, "moves"), tables),
+        label="replicas moved",
+        category="total",
+        better="lower",
     ),
     Metric(
         "pangu.moved_bytes",
         "B",
-        "Bytes of all replicas that were moved between servers (pangu.move, pangu.move_batch: sum of size_bytes).",
-        lambda tables: sum(tables.total(kind, "size_bytes") for kind in (_MOVE, _BATCH)),
+        "Bytes of all replicas that were moved between servers (pangu.move, pangu.move_batch: sum of size_bytes). A "
+        "lower bound while a move or a drain is unfinished.",
+        lambda tables: _move_total(_moved_bytes(tables), tables),
+        label="data moved between servers",
+        category="total",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "pangu.balance_moved_bytes",
         "B",
-        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with why=balance: sum of size_bytes).",
-        lambda tables: sum(tables.total(kind, "size_bytes", why="balance") for kind in (_MOVE, _BATCH)),
+        "Bytes of replicas moved for balance (pangu.move, pangu.move_batch with why=balance: sum of size_bytes). A lower "
+        "bound while such a move is open.",
+        lambda tables: tables.bounded(_moved_bytes(tables, why="balance"), _MOVE, "balance"),
+        label="data moved by rebalancing",
+        category="total",
+        better="lower",
     ),
     Metric(
         "pangu.moves_failed_count",
         "",
         "Number of pangu.move_failed facts: moves that failed and left the replica in its old place.",
         count("pangu.move_failed"),
+        label="failed replica moves",
+        category="total",
+        better="lower",
     ),
     Metric(
         "pangu.move_s",
@@ -96,6 +120,9 @@ METRICS: tuple[Metric, ...] = (
         "Time from the master's decision to the end of each move (pangu.move: time_s - started_s). A move that had not "
         "ended counts with the time until the end of the run.",
         lasted(_MOVE, "started_s"),
+        label="replica move time",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -104,12 +131,19 @@ METRICS: tuple[Metric, ...] = (
         "Time from the start of the first move for balance to the end of the last (pangu.move with why=balance). While "
         "such a move is open at the end of the run, the time until then is a lower bound.",
         balancing_s,
+        label="rebalancing time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "pangu.disk_moved_bytes",
         "B",
-        "Bytes of replicas that were moved between the disks of one server (pangu.disk_move: sum of size_bytes).",
-        lambda tables: tables.total("pangu.disk_move", "size_bytes"),
+        "Bytes of replicas that were moved between the disks of one server (pangu.disk_move: sum of size_bytes). A "
+        "lower bound while such a move is open.",
+        lambda tables: tables.bounded(tables.total("pangu.disk_move", "size_bytes"), "pangu.disk_move"),
+        label="data moved between disks",
+        category="total",
+        better="lower",
     ),
     Metric(
         "pangu.disk_move_s",
@@ -117,6 +151,9 @@ METRICS: tuple[Metric, ...] = (
         "Time of each move between the disks of one server (pangu.disk_move: time_s - started_s). A move that had not "
         "ended counts with the time until the end of the run.",
         lasted("pangu.disk_move", "started_s"),
+        label="disk-to-disk move time",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -124,6 +161,8 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of pangu.joined facts: servers that registered after they had been added.",
         count("pangu.joined"),
+        label="chunk servers joined",
+        category="total",
     ),
     Metric(
         "pangu.servers_joining_count",
@@ -131,6 +170,9 @@ METRICS: tuple[Metric, ...] = (
         "Servers that were ordered to be added (operations.ordered) and had not registered when the run ended: neither "
         "pangu.joined nor pangu.server_returned since their machine was off.",
         servers_joining,
+        label="chunk servers still joining",
+        category="level",
+        better="lower",
     ),
     Metric(
         "pangu.drain_s",
@@ -139,68 +181,100 @@ METRICS: tuple[Metric, ...] = (
         "drained or decommissioned (pangu.drained: time_s - started_s). A server that is not empty yet counts with the "
         "time until the end of the run; if no master has taken up its order, from the order on.",
         lasted("pangu.drained", "started_s"),
+        label="chunk server drain time",
+        category="duration",
+        better="lower",
+        headline=("max",),
         statistics=True,
     ),
-    Metric("pangu.drained_count", "", "Number of pangu.drained facts: drains that ended.", count("pangu.drained")),
+    Metric(
+        "pangu.drained_count",
+        "",
+        "Number of pangu.drained facts: drains that ended.",
+        count("pangu.drained"),
+        label="chunk servers drained",
+        category="total",
+    ),
     Metric(
         "pangu.drains_unfinished_count",
         "",
         "Number of pangu.drain_started facts less pangu.drained facts: drains that were running, blocked or cancelled at "
         "the end of the run. Drains that were ordered and that no master had taken up count too (run.unfinished).",
         drains_unfinished,
+        label="unfinished chunk server drains",
+        category="level",
+        better="lower",
     ),
     Metric(
         "pangu.drains_blocked_count",
         "",
         "Number of pangu.drain_blocked facts: times that a drain found no server for some replicas, with the reason.",
         count("pangu.drain_blocked"),
+        label="blocked chunk server drains",
+        category="total",
+        better="lower",
     ),
     *(
         Metric(
             f"pangu.used_{name}_ratio",
-            "",
+            "ratio",
             f"{what} over the living chunk servers in service, in the last sample ({_BALANCE}: {column}). Disk use is "
             "the bytes taken on a server's disks over their capacity.",
             partial(Tables.last, kind=_BALANCE, column=column),
+            label=label,
+            category="share",
         )
-        for name, column, what in (
-            ("max", "most", "Highest disk use"),
-            ("min", "least", "Lowest disk use"),
-            ("p50", "median", "Median disk use"),
-            ("mean", "mean", "Mean disk use"),
-            ("sd", "deviation", "Standard deviation of disk use"),
+        for name, column, what, label in (
+            ("max", "most", "Highest disk use", "disk use, fullest server"),
+            ("min", "least", "Lowest disk use", "disk use, emptiest server"),
+            ("p50", "median", "Median disk use", "disk use, median server"),
+            ("mean", "mean", "Mean disk use", "disk use, average server"),
+            ("sd", "deviation", "Standard deviation of disk use", "disk use deviation"),
         )
     ),
     Metric(
         "pangu.used_spread_ratio",
-        "",
+        "ratio",
         "pangu.used_max_ratio less pangu.used_min_ratio: the difference between the fullest and the emptiest server at "
         "the end of the run.",
         _spread,
+        label="disk use spread",
+        category="share",
+        better="lower",
     ),
     Metric(
         "pangu.used_spread_max_ratio",
-        "",
+        "ratio",
         f"The largest difference between the fullest and the emptiest server in any sample ({_BALANCE}: most - least).",
         _widest,
+        label="peak disk use spread",
+        category="share",
+        better="lower",
+        sampled=True,
     ),
     Metric(
         "pangu.hot_chunks_count",
         "",
         "Chunks that were read so much that they got temporary copies (pangu.chunk_hot).",
         _hot,
+        label="hot chunks",
+        category="total",
     ),
     Metric(
         "pangu.hot_copies_made_count",
         "",
         "Temporary copies of hot chunks that were made (pangu.hot_copy_made).",
         count("pangu.hot_copy_made", if_any=_HOT),
+        label="hot chunk copies made",
+        category="total",
     ),
     Metric(
         "pangu.hot_copies_dropped_count",
         "",
         "Temporary copies that were dropped because they were no longer read (pangu.hot_copy_dropped).",
         count("pangu.hot_copy_dropped", if_any=_HOT),
+        label="hot chunk copies dropped",
+        category="total",
     ),
     Metric(
         "pangu.hot_copy_s",
@@ -208,6 +282,9 @@ METRICS: tuple[Metric, ...] = (
         "Time from the order of a temporary copy until it can be read (pangu.hot_copy_made). A copy that was not ready "
         "counts with the time until the end of the run.",
         lasted("pangu.hot_copy_made", "since_s"),
+        label="hot chunk copy time",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
 )

@@ -52,11 +52,12 @@ class DegradedRead(Fact):
 
 @fact("pangu.exposure", canonical=False)
 class Exposure(Fact):
-    """Sampled, by what is really there: the groups (stripes, and replicated chunks) that lack something.
+    """The groups (stripes, and replicated chunks) that are at risk (``pangu.at_risk``) from ``since_ns`` on.
 
     ``critical``: those of them that one more loss can destroy, or that cannot be read in full.
     """
 
+    since_ns: int
     degraded: int
     critical: int
 

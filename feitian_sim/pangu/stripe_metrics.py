@@ -4,10 +4,12 @@ set."""
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, largest, ratio
+from feitian_sim.kernel.metric import AtLeast, Measured, Metric, Tables, largest, ratio
+from feitian_sim.pangu.metrics import repair_total
 
 _REPAIR, _REBUILT, _DEGRADED = "pangu.repair", "pangu.piece_rebuilt", "pangu.degraded_read"
 _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space"
@@ -16,7 +18,7 @@ _CODED, _EXPOSURE, _SPACE = "pangu.stripe_coded", "pangu.exposure", "pangu.space
 def repair_read_bytes(tables: Tables) -> float:
     """Bytes that the repairs which succeeded have read."""
     cloned = tables.total(_REPAIR, "size_bytes") - tables.total(_REBUILT, "size_bytes")
-    return cloned + tables.total(_REBUILT, "read_bytes")
+    return repair_total(cloned + tables.total(_REBUILT, "read_bytes"), tables)
 
 
 def _space_ratio(part: str, whole: str) -> Callable[[Tables], Measured]:
@@ -25,8 +27,9 @@ def _space_ratio(part: str, whole: str) -> Callable[[Tables], Measured]:
 
 def _exposed_s(column: str) -> Callable[[Tables], Measured]:
     def compute(tables: Tables) -> float:
-        times_s = np.append(tables.column(_EXPOSURE, "time_s"), tables.duration_s)
-        return float(np.sum(tables.column(_EXPOSURE, column) * np.diff(times_s)))
+        times_s = np.append(tables.column(_EXPOSURE, "since_s"), tables.duration_s)
+        total_s = float(np.sum(tables.column(_EXPOSURE, column) * np.diff(times_s)))
+        return AtLeast(total_s) if tables.last(_EXPOSURE, column) else total_s
 
     return compute
 
@@ -39,96 +42,137 @@ def _lasted_s(kind: str, since: str) -> Callable[[Tables], Measured]:
     return compute
 
 
-def _metric(id: str, unit: str, definition: str, compute: Callable[[Tables], Measured], *, many: bool = False) -> Metric:
-    def where_asked(tables: Tables) -> Measured:
-        return compute(tables) if tables.count(_SPACE) else None
+def _where_configured(metric: Metric) -> Metric:
+    return replace(
+        metric,
+        definition=f"{metric.definition} Measured where pangu.redundancy is set.",
+        compute=lambda tables: metric.compute(tables) if tables.count(_SPACE) else None,
+        needs=("pangu.redundancy",),
+    )
 
-    text = f"{definition} Measured where pangu.redundancy is set."
-    return Metric(id, unit, text, where_asked, statistics=many, needs=("pangu.redundancy",))
 
-
-METRICS: tuple[Metric, ...] = (
-    _metric(
+_METRICS: tuple[Metric, ...] = (
+    Metric(
         "pangu.data_share_ratio",
         "ratio",
         "Bytes of the sealed chunks of all files over the bytes stored for them at the end (pangu.space): replicas, "
         "parities, and deleted chunks that a stripe still needs. What is missing counts as stored.",
         _space_ratio("data_bytes", "stored_bytes"),
+        label="storage efficiency",
+        category="share",
+        better="higher",
+        headline=True,
     ),
-    _metric(
+    Metric(
         "pangu.coded_ratio",
         "ratio",
         "Share of the bytes of the sealed chunks of all files that is in stripes at the end (pangu.space).",
         _space_ratio("coded_bytes", "data_bytes"),
+        label="erasure-coded share of data",
+        category="share",
     ),
-    _metric(
+    Metric(
         "pangu.repair_read_bytes",
         "B",
         "Bytes read by the repairs that succeeded: a replica for a clone (pangu.repair), and all pieces that were "
-        "decoded for a piece (pangu.piece_rebuilt: read_bytes).",
+        "decoded for a piece (pangu.piece_rebuilt: read_bytes). A lower bound while repair is unfinished.",
         repair_read_bytes,
+        label="data read by repair",
+        category="total",
+        better="lower",
+        headline=True,
     ),
-    _metric(
+    Metric(
         "pangu.repair_amplification_ratio",
         "",
         "pangu.repair_read_bytes over pangu.repaired_bytes: 1 for replicas, k for a Reed-Solomon code.",
         lambda tables: ratio(repair_read_bytes(tables), tables.total(_REPAIR, "size_bytes")),
+        label="repair read amplification",
+        category="level",
+        better="lower",
     ),
-    _metric(
+    Metric(
         "pangu.groups_degraded_max",
         "",
-        "The most groups (stripes, and replicated chunks) that lacked a piece or a replica on the working disks of "
-        "machines that are up, in any sample (pangu.exposure).",
+        "The largest number of groups (stripes, and replicated chunks) that were missing a piece or a replica at one "
+        "instant (pangu.exposure).",
         largest("degraded", _EXPOSURE),
+        label="peak degraded groups",
+        category="level",
+        better="lower",
     ),
-    _metric(
+    Metric(
         "pangu.groups_critical_max",
         "",
-        "The most of these groups that one more loss could destroy, or that could not be read in full, in any sample "
-        "(pangu.exposure).",
+        "The largest number of these groups that one more loss could destroy, or that could not be read in full, at one "
+        "instant (pangu.exposure).",
         largest("critical", _EXPOSURE),
+        label="peak critical groups",
+        category="level",
+        better="lower",
     ),
-    _metric(
+    Metric(
         "pangu.critical_group_s",
         "s",
-        "The groups of pangu.groups_critical_max, summed over time until the end of the run; each sample holds until "
-        "the next.",
+        "The groups of pangu.groups_critical_max, integrated over time. A lower bound if some are left at the end.",
         _exposed_s("critical"),
+        label="critical groups over time",
+        category="duration",
+        better="lower",
+        headline=True,
     ),
-    _metric(
+    Metric(
         "pangu.degraded_reads_count",
         "",
         "Reads of a part of a chunk that a client has decoded from other pieces (pangu.degraded_read).",
         lambda tables: float(tables.count(_DEGRADED)),
+        label="degraded reads",
+        category="total",
+        better="lower",
+        headline=True,
     ),
-    _metric(
+    Metric(
         "pangu.degraded_read_latency_s",
         "s",
         "Time of each pangu.degraded_read from the client's first try to read the chunk, time-outs included. One that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
         _lasted_s(_DEGRADED, "start_s"),
-        many=True,
+        label="degraded read latency",
+        category="duration",
+        better="lower",
+        headline=("mean",),
+        statistics=True,
     ),
-    _metric(
+    Metric(
         "pangu.stripes_coded_count",
         "",
-        "Stripes made of replicated chunks during the run (pangu.stripe_coded).",
-        lambda tables: float(tables.count(_CODED)),
+        "Stripes made of replicated chunks during the run (pangu.stripe_coded). A lower bound while chunks wait.",
+        lambda tables: tables.bounded(tables.count(_CODED), _CODED),
+        label="stripes encoded",
+        category="total",
     ),
-    _metric(
+    Metric(
         "pangu.coding_traffic_bytes",
         "B",
-        "Bytes read and written to make these stripes (pangu.stripe_coded: data_bytes + written_bytes).",
-        lambda tables: tables.total(_CODED, "data_bytes") + tables.total(_CODED, "written_bytes"),
+        "Bytes read and written to make these stripes (pangu.stripe_coded: data_bytes + written_bytes). A lower bound "
+        "while chunks wait.",
+        lambda tables: tables.bounded(tables.total(_CODED, "data_bytes") + tables.total(_CODED, "written_bytes"), _CODED),
+        label="erasure coding traffic",
+        category="total",
+        better="lower",
     ),
-    _metric(
+    Metric(
         "pangu.coding_lag_s",
         "s",
         "Time from the sealing of the last chunk of a stripe until it is coded (pangu.stripe_coded); a new master counts "
         "from when it has heard all servers. Chunks that would fill a stripe and wait at the end of the run count with "
         "the time until then.",
         _lasted_s(_CODED, "sealed_s"),
-        many=True,
+        label="erasure coding lag",
+        category="duration",
+        better="lower",
+        statistics=True,
     ),
 )
+METRICS: tuple[Metric, ...] = tuple(map(_where_configured, _METRICS))

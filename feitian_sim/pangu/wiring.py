@@ -32,6 +32,7 @@ from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.open_work import OpenWork
 from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
+from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
 from feitian_sim.pangu.operator import OPERATOR_PORT, Operator
 from feitian_sim.pangu.placement import PlacementPolicy, placement_from
@@ -88,22 +89,32 @@ class PanguCell:
         datacenter.on_change(self.hearts.review)
         #: The cell's processes, the masters first.
         self.daemons: list[Daemon] = self._hosted()
-        self.truth = GroundTruth(
+        self.risk: RiskObserver = RiskObserver(
+            datacenter,
+            self.keepers,
+            self.daemons[len(self.masters.servers) :],
+            self.master_machines(),
+            lambda: self.truth.state(),
+            config.replicas,
+            bool(config.redundancy),
+        )
+        self.truth: GroundTruth = GroundTruth(
             sim,
             self.keepers,
             self.masters,
             self._snapshot,
             self.acknowledged,
             self.disk_use,
+            self.risk,
             config.replicas,
             bool(config.redundancy),
         )
         servers = [machine.name for machine in datacenter.machines]
-        self.open_work = OpenWork(sim, self.truth, self.masters, servers, config.replicas)
+        self.open_work = OpenWork(sim, self.truth, self.risk, self.masters, servers, config.replicas)
         sim.probes.append(self.truth.sample)
         if sampled := datacenter.config.sample_machines:
             sim.probes.append(ShortChunkSampling(sim, self.truth, self.keepers.values(), sampled).sample)
-        sim.final_probes += [self.truth.account, self.open_work.publish]
+        sim.final_probes += [self.risk.evaluate, self.truth.account, self.open_work.publish]
         self._preload()
         context.daemons += self.daemons
         context.leaders[MASTER_ROLE] = self._leading_machine
@@ -236,6 +247,7 @@ class PanguCell:
         return state
 
     def _core(self, config: PanguConfig, state: MasterState, incarnation: int, now_ns: int) -> Master:
+        state.before_change = self.risk.before_change
         stream = self._sim.stream
         streams = (stream("pangu.placement"), stream("pangu.placement", "", "repair"), stream("pangu.rebalance"))
         view = self._view()

@@ -112,7 +112,7 @@ class FileLoad:
         return Operations(self.config, lambda purpose: self._context.stream(self.name, entity, purpose))
 
     def _make_files(self, count: int) -> Steps:
-        client = self._cell.client(self._machines[0], f"{self.name}-setup", load=self.name)
+        client = self._cell.client(self._machines[0], f"{self.name}-setup")
         for number in range(count):
             path = f"/{self.name}/log-{number}"
             while True:

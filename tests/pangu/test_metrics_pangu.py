@@ -25,7 +25,8 @@ def test_repairs_of_which_none_has_ended_have_a_rate_and_latencies():
         pangu__server_dead={"time_s": [20.0], "server": ["m0"]},
         run__unfinished=_open("pangu.repair", "", 20.0),
         pangu__operation={
-            "time_s": [10.0, 50.0], "start_s": [9.0, 47.0], "op": ["read"] * 2, "ok": [True] * 2, "size_bytes": [1, 1]
+            "time_s": [10.0, 50.0], "start_s": [9.0, 47.0], "op": ["read"] * 2, "ok": [True] * 2, "size_bytes": [1, 1],
+            "load": ["l"] * 2,
         },
     )  # fmt: skip
     assert found["pangu.repair_bytes_per_s"] == 0
@@ -33,11 +34,12 @@ def test_repairs_of_which_none_has_ended_have_a_rate_and_latencies():
 
 
 def test_replicas_that_are_missing_without_a_detection_are_not_restored():
-    """They were missing in the second sample, came back, and are missing again since the fourth."""
-    samples = {"time_s": [20.0, 20.0, 40.0, 40.0, 60.0, 60.0, 80.0, 80.0, 100.0, 100.0], "missing": [0, 1] * 5}
-    found = _measured(pangu__redundancy={**samples, "chunks": [9, 0, 7, 2, 9, 0, 8, 1, 0, 9]})
-    assert (found["pangu.restored_s"], most(found["pangu.restored_s"])) == (20, np.inf)
-    whole = _measured(pangu__redundancy={**samples, "chunks": [9, 0, 7, 2, 9, 0, 8, 1, 9, 0]})
+    """They were missing from 40 s to 60 s, and are missing again since 80 s."""
+    found = _measured(pangu__at_risk={"since_s": [40.0, 60.0, 80.0], "at_risk": [True, False, True]})
+    assert (found["pangu.time_at_risk_s"], most(found["pangu.time_at_risk_s"])) == (40, np.inf)
+    assert (found["pangu.restored_s"], most(found["pangu.restored_s"])) == (0, np.inf)
+    whole = _measured(pangu__at_risk={"since_s": [40.0, 60.0], "at_risk": [True, False]})
+    assert most(whole["pangu.time_at_risk_s"]) == 20
     assert "pangu.restored_s" not in whole
 
 
@@ -48,7 +50,7 @@ def test_writes_of_which_none_has_ended_have_no_throughput():
 
 
 def test_the_span_of_writes_runs_until_the_end_of_the_run_while_one_is_open():
-    ended = {"time_s": [30.0], "start_s": [20.0], "op": ["write"], "ok": [True], "size_bytes": [160]}
+    ended = {"time_s": [30.0], "start_s": [20.0], "op": ["write"], "ok": [True], "size_bytes": [160], "load": ["l"]}
     assert _measured(pangu__operation=ended)["pangu.write_span_bytes_per_s"] == 16
     hangs = _open("pangu.operation", "write", 25.0)
     assert _measured(pangu__operation=ended, run__unfinished=hangs)["pangu.write_span_bytes_per_s"] == 2

@@ -138,6 +138,7 @@ def test_chunks_on_silent_servers_are_unavailable_and_not_lost():
         bench.at(1, machine.crash, "a test")
     bench.run(100)
     assert sorted(row["chunk"] for row in bench.table("pangu.chunk_unavailable")) == [0, 1]
+    bench.cell.risk.evaluate()
     assert bench.table("pangu.unserved")[-1]["chunks"] == 2
     assert bench.cell.truth.survival().lost == 0
     machines[2].restart()

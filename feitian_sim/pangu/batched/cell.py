@@ -24,10 +24,11 @@ from feitian_sim.pangu.batched.moves import Balancing, Drains
 from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.batched.targets import Targets
 from feitian_sim.pangu.config import PanguConfig
-from feitian_sim.pangu.facts import CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
+from feitian_sim.pangu.facts import AtRisk, CorruptionFound, ReplicasLost, ServerDead, ServerReturned, Unserved
 from feitian_sim.pangu.master.membership import Action
 from feitian_sim.pangu.master.moves import Limits
 from feitian_sim.pangu.move_facts import ServerJoined
+from feitian_sim.pangu.reachability import Reachability
 from feitian_sim.pangu.rebalance import Rebalancer
 from feitian_sim.runtime.heartbeats import BeatTimes
 
@@ -55,7 +56,7 @@ class BatchedCell:
         self._sim = sim = datacenter.sim
         self._datacenter = datacenter
         self._config = config
-        self._masters = masters
+        self._reachability = Reachability(datacenter, masters)
         self.table = table
         #: The servers; ``alive`` are those that are serving.
         self.view = view = layout.view.copy()
@@ -83,6 +84,9 @@ class BatchedCell:
         # The counts of the table that were published last.
         self._told = np.zeros(a.TABLE_COUNTS, dtype=np.int64)
         self._unreadable_chunks = 0
+        self._at_risk = False
+        # Pieces that the master found missing, less those that came back with a dead server.
+        self._reported_missing = 0
         # Disks whose hardware says that they are empty, and the copies that had ended when they were last looked at.
         self._empty = np.ones(len(self.disks), dtype=np.bool_)
         self._copied = -1
@@ -97,7 +101,7 @@ class BatchedCell:
         for server in self._out:
             self._set_state(server, a.DEAD)
         self._tell_filled()
-        self.scheduler.after_run.append(self._tell_filled)
+        self.scheduler.after_run += [self._tell_filled, self._emit_risk]
         self._sim.facts.subscribe(DiskReplaced, lambda _, told: self._later(self._note_room, numbers[told.disk]))
         self._datacenter.on_change(self._note_machine)
         daemons = [
@@ -176,6 +180,7 @@ class BatchedCell:
             for disk, group in self._latent.take_queued().tolist():
                 self._found(disk, group, "repair")
         self._tell_losses()
+        self._emit_risk()
         if self.scheduler.open_count or self._has_gained:
             self._balancing.wake()
         has_gained, self._has_gained = self._has_gained, False
@@ -192,16 +197,14 @@ class BatchedCell:
         self.table.review(silent, [server for server in turned if self.view.alive[server]])
 
     def _are_serving(self, servers: list[int]) -> list[bool]:
-        network, machines = self._datacenter.network, self._datacenter.machines
-        runs = [self.daemons[server].alive and not self.daemons[server].paused for server in servers]
+        machines = self._datacenter.machines
         if len(servers) == len(machines) > 1:
-            # The master that leads is taken to be on the larger side of a partition.
-            reach = [sum(network.connected(machine, master) for machine in machines) for master in self._masters]
-            self._masters = [self._masters[place] for place in np.argsort(-np.array(reach), kind="stable")]
-        master = self._masters[0]
+            self._reachability.choose_master()
         return [
-            is_running and network.connected(machines[server], master) and network.connected(master, machines[server])
-            for server, is_running in zip(servers, runs, strict=True)
+            self.daemons[server].alive
+            and not self.daemons[server].paused
+            and self._reachability.reaches(machines[server])
+            for server in servers
         ]
 
     def _set_state(self, server: int, state: int) -> None:
@@ -234,6 +237,8 @@ class BatchedCell:
         name = self.view.names[server]
         if server in self.silent:
             self.silent.pop(server)[1].cancel()
+        elif server not in self._out:
+            self._reported_missing -= self.table.held_by(server)
         if server in self._out:
             del self._out[server]
             self._sim.emit(ServerJoined(name, int(self.view.capacity_bytes[server])))
@@ -246,6 +251,7 @@ class BatchedCell:
         """The master learns that these groups lack their pieces on a server."""
         if len(groups):
             self._sim.emit(ReplicasLost(self.view.names[server], cause, len(groups)))
+            self._reported_missing += len(groups)
             self.scheduler.add(groups)
 
     def _note_room(self, disk: int) -> None:
@@ -289,7 +295,18 @@ class BatchedCell:
             self._sim.emit(Unavailable(int(counts[a.UNAVAILABLE_GROUPS])))
         if self._sim.facts.wants(Unserved) and (chunks := self.table.unreadable_chunks()) != self._unreadable_chunks:
             self._unreadable_chunks = chunks
-            self._sim.emit(Unserved(chunks))
+            self._sim.emit(Unserved(self._sim.now, chunks))
+
+    def _emit_risk(self) -> None:
+        if self._sim.facts.wants(AtRisk) and self.table.is_at_risk != self._at_risk:
+            self._at_risk = not self._at_risk
+            # The scheduler runs ahead of the simulation, so the last repair may end later than now.
+            self._sim.emit(AtRisk(max(self._sim.now, self.scheduler.total(a.REPAIR, a.LAST_NS)), self._at_risk))
+
+    @property
+    def missing_balance(self) -> int:
+        """Pieces that the master found missing, less those that were restored or came back."""
+        return self._reported_missing - self.scheduler.total(a.REPAIR, a.PIECES)
 
     @property
     def known_missing(self) -> int:

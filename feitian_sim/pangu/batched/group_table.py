@@ -198,6 +198,16 @@ class GroupTable:
         found[-1] += self.count(a.LOST_GROUPS)
         return found
 
+    @property
+    def is_at_risk(self) -> bool:
+        """Whether any group has a piece that is gone or cannot be read now."""
+        return bool(self.arrays.by_gone[0] < len(self) or self._holding_down())
+
+    def under_replicated_chunks(self) -> int:
+        """Chunks of data in such groups."""
+        groups = np.unique(np.concatenate([self._degraded(), *map(self.on_server, self._holding_down())]))
+        return int(np.count_nonzero(self.arrays.lengths[groups])) if self.scheme.is_code else len(groups)
+
     def unreadable_chunks(self) -> int:
         """Chunks of data that cannot be read or decoded now, lost ones included."""
         unavailable, lost = self.count(a.UNAVAILABLE_GROUPS), self.count(a.LOST_CHUNKS)

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from functools import partial
-
 import numpy as np
 
-from feitian_sim.kernel.metric import Metric, Tables, count, largest
+from feitian_sim.kernel.metric import AtLeast, Metric, Tables, count, largest
+from feitian_sim.pangu.metrics import repair_total
 
 _PLACED, _AUDIT, _LOST = "pangu.placed", "pangu.audit", "pangu.data_lost"
 
@@ -36,16 +35,35 @@ def unavailable_s(tables: Tables) -> float | None:
     changes = tables.columns("pangu.unavailable")
     if not changes:
         return 0.0
-    return float(np.sum(np.diff(changes["time_s"], append=tables.duration_s)[changes["groups"] > 0]))
+    total_s = float(np.sum(np.diff(changes["time_s"], append=tables.duration_s)[changes["groups"] > 0]))
+    return AtLeast(total_s) if changes["groups"][-1] else total_s
 
 
-def _audited(column: str, words: str) -> Metric:
-    return Metric(f"pangu.{column}", "B", f"{words} ({_AUDIT}).", partial(Tables.last, kind=_AUDIT, column=column))
+def _audited(column: str, label: str, words: str, *, of_repair: bool = False) -> Metric:
+    def compute(tables: Tables) -> float | None:
+        amount = tables.last(_AUDIT, column)
+        return repair_total(amount, tables) if of_repair and amount is not None else amount
+
+    return Metric(f"pangu.{column}", "B", f"{words} ({_AUDIT}).", compute, label=label, category="total")
 
 
 METRICS: tuple[Metric, ...] = (
-    Metric("pangu.files_count", "", f"Files of the dataset ({_PLACED}).", largest("files", _PLACED)),
-    Metric("pangu.chunks_count", "", f"Chunks of data in the dataset ({_PLACED}).", largest("chunks", _PLACED)),
+    Metric(
+        "pangu.files_count",
+        "",
+        f"Files of the dataset ({_PLACED}).",
+        largest("files", _PLACED),
+        label="files in the dataset",
+        category="level",
+    ),
+    Metric(
+        "pangu.chunks_count",
+        "",
+        f"Chunks of data in the dataset ({_PLACED}).",
+        largest("chunks", _PLACED),
+        label="chunks in the dataset",
+        category="level",
+    ),
     Metric(
         "pangu.groups_unaccounted_count",
         "",
@@ -53,13 +71,26 @@ METRICS: tuple[Metric, ...] = (
         f"sample of pangu.health; plus those by which a count over the whole table differs at the end ({_AUDIT}). 0 when "
         "every group is accounted for.",
         groups_unaccounted,
+        label="groups unaccounted for",
+        category="balance",
     ),
-    _audited("destroyed_bytes", "Bytes of the pieces on disks and machines that failed for good, and of damaged pieces"),
-    _audited("rebuilt_bytes", "The part of pangu.repaired_bytes that took the place of destroyed pieces"),
+    _audited(
+        "destroyed_bytes",
+        "redundancy destroyed",
+        "Bytes of the pieces on disks and machines that failed for good, and of damaged pieces",
+    ),
+    _audited(
+        "rebuilt_bytes",
+        "destroyed pieces rebuilt",
+        "The part of pangu.repaired_bytes that took the place of destroyed pieces",
+        of_repair=True,
+    ),
     _audited(
         "replaced_bytes",
+        "offline pieces replaced",
         "The part of pangu.repaired_bytes that took the place of pieces that still existed, on servers that were "
         "declared dead: the cost of not waiting for them",
+        of_repair=True,
     ),
     Metric(
         "pangu.unaccounted_bytes",
@@ -67,23 +98,35 @@ METRICS: tuple[Metric, ...] = (
         "pangu.destroyed_bytes less pangu.rebuilt_bytes and less the pieces that are gone at the end, which are counted "
         f"over the whole table ({_AUDIT}). 0 when every byte is accounted for.",
         bytes_unaccounted,
+        label="destroyed data unaccounted for",
+        category="balance",
     ),
     Metric(
         "pangu.losses_count",
         "",
         f"Instants at which data was lost for good ({_LOST}).",
         count(_LOST, if_any=_PLACED),
+        label="data loss events",
+        category="loss",
+        better="lower",
     ),
     Metric(
         "pangu.data_lost_bytes",
         "B",
         f"Bytes of the chunks of data that were lost for good ({_LOST}: sum of size_bytes).",
         lambda tables: tables.total(_LOST, "size_bytes") if tables.count(_PLACED) else None,
+        label="data lost",
+        category="loss",
+        better="lower",
     ),
     Metric(
         "pangu.unavailable_s",
         "s",
-        "Time in which at least one group could not be read although it was not lost (pangu.unavailable).",
+        "Time in which at least one group could not be read although it was not lost (pangu.unavailable). A lower "
+        "bound if one still cannot at the end.",
         unavailable_s,
+        label="time with unavailable chunks",
+        category="failure",
+        better="lower",
     ),
 )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 import numpy as np
 
 from feitian_sim.hardware.disk import READ_LINK, WRITE_LINK
@@ -14,6 +16,7 @@ from feitian_sim.pangu.batched.cell import BatchedCell
 from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
 from feitian_sim.pangu.facts import CorruptionRepaired, Redundancy, Repair, RepairQueue, ServerDead, Shortage, Survival
 from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
+from feitian_sim.pangu.observer.open_work import with_open_traffic
 
 _WHY = {a.DRAIN: "drain", a.BALANCE: "balance"}
 
@@ -49,7 +52,7 @@ class Observer:
         moving = int((lanes[:, a.ACTIVE] + lanes[:, a.END] - lanes[:, a.NEXT])[a.REPAIR + 1 :].sum())
         running = cell.scheduler.total(a.REPAIR, a.ACTIVE)
         emit(RepairQueue(cell.scheduler.open_count - moving - running, running))
-        emit(Shortage(cell.known_missing))
+        emit(Shortage(cell.known_missing, cell.missing_balance))
         read_bytes, written_bytes, crossing_bytes = (
             lanes[:, [a.READ_BYTES, a.BYTES, a.CROSS_RACK_BYTES]].sum(axis=0).tolist()
         )
@@ -76,21 +79,25 @@ class Observer:
         rebuilt_bytes = int(cell.scheduler.copies.counts[a.REFILLED_BYTES])
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes
         self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
-        self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS)))
+        self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
         cell.tell_use(np.arange(len(cell.disks)))
 
     def _tell_unfinished(self) -> None:
-        emit, cell = self._sim.emit, self._cell
+        is_undetected = bool(self._cell.silent) and self._cell.table.is_at_risk
+        for entry in with_open_traffic(self._unfinished(), self._sim.now if is_undetected else None):
+            self._sim.emit(entry)
+
+    def _unfinished(self) -> Iterator[Unfinished]:
+        cell = self._cell
         for since_ns, _ in cell.silent.values():
-            emit(Unfinished(ServerDead.kind, "", "", since_ns, 1))
-        for told in cell.drains.unfinished():
-            emit(told)
+            yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
+        yield from cell.drains.unfinished()
         for since_ns, count in cell.scheduler.open_repairs():
-            emit(Unfinished(Repair.kind, "", "", since_ns, count))
+            yield Unfinished(Repair.kind, "", "", since_ns, count)
         table, copies = cell.table.arrays, cell.scheduler.copies
         for row in copies.running[copies.heap_rows[: copies.counts[a.HEAP]]].tolist():
             if row[a.LANE] != a.REPAIR:
-                emit(Unfinished(ReplicaMoved.kind, _WHY[row[a.LANE]], "", row[a.STARTED_NS], 1))
+                yield Unfinished(ReplicaMoved.kind, _WHY[row[a.LANE]], "", row[a.STARTED_NS], 1)
         for group, found_ns in cell.damage_found_ns.items():
             if (table.disk_states[table.disks[group]] == a.GONE).any():
-                emit(Unfinished(CorruptionRepaired.kind, "", "", found_ns, 1))
+                yield Unfinished(CorruptionRepaired.kind, "", "", found_ns, 1)

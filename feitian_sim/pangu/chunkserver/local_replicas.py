@@ -46,8 +46,6 @@ class LocalReplicas:
         self.on_damage: Callable[[int], object] = _nothing
         #: Whether a chunk-server process serves these replicas now.
         self.served = False
-        #: Called when that has ended; for observers.
-        self.on_unserved: Callable[[], object] = _nothing
         for disk in machine.disks:
             disk.contents = ContentsOfDisk(self, disk)
 
@@ -60,7 +58,6 @@ class LocalReplicas:
         """The process that served these replicas is dead: no callbacks until the next one has booted."""
         self.on_change = self.on_disk_lost = self.on_damage = _nothing
         self.serve(False)
-        self.on_unserved()
 
     # Reading
 

@@ -36,7 +36,7 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRefused, RetryPolicy
 from feitian_sim.pangu.client.write_operations import Writing
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent
-from feitian_sim.pangu.facts import ClientPaused, Operation, WrongBytes
+from feitian_sim.pangu.facts import SERVICES, ClientPaused, Operation, WrongBytes
 from feitian_sim.pangu.messages import (
     BadReplica,
     CloseFile,
@@ -341,7 +341,7 @@ class PanguClient:
         retry = self._retry_policy()
         start_ns = self._sim.now
         unfinished = self._sim.unfinished
-        number = unfinished.begin(start_ns, Operation.kind, op, self.load or self.name)
+        number = unfinished.begin(start_ns, Operation.kind, op, self.load or SERVICES)
         try:
             with retry:
                 result = yield from steps(retry)
@@ -366,7 +366,7 @@ class PanguClient:
             backoff_ns=self._config.backoff,
             backoff_max_ns=self._config.backoff_max,
             on_pause=self._report_pause,
-            load=self.load or self.name,
+            load=self.load or SERVICES,
         )
 
     def _report_pause(self, pause_ns: int) -> None:

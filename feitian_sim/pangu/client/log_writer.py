@@ -28,7 +28,7 @@ from feitian_sim.pangu.client.master_calls import MasterCalls
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused, RetryPolicy
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum
-from feitian_sim.pangu.facts import Operation
+from feitian_sim.pangu.facts import SERVICES, Operation
 from feitian_sim.pangu.messages import ChunkCreated, ExtendLog, SealLog
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, LogRecordAcknowledged, content_of
@@ -129,7 +129,7 @@ class LogWriter:
         """
         # The end of the run may cut it off: then the simulation is gone already when it ends.
         unfinished, began_ns = self._sim.unfinished, self._sim.now
-        number = unfinished.begin(began_ns, Operation.kind, "append", self._load or self._client)
+        number = unfinished.begin(began_ns, Operation.kind, "append", self._load or SERVICES)
         ended = self._sim.event()
         try:
             self._submit(size_bytes, value, partial(_trigger, ended))
@@ -148,7 +148,7 @@ class LogWriter:
         Returns the number of the unfinished operation. If the owner dies, it must end it.
         """
         now_ns = self._sim.now
-        number = self._sim.unfinished.begin(now_ns, Operation.kind, "append", self._load or self._client)
+        number = self._sim.unfinished.begin(now_ns, Operation.kind, "append", self._load or SERVICES)
         ended = partial(self._sim.call_later, 0, owner.run, self._appended, number, size_bytes, now_ns, done)
         try:
             self._submit(size_bytes, value, ended)

@@ -55,6 +55,8 @@ class ChunkTable:
         self.settled: list[int] = []
         #: The chunks of random access files.
         self.blocks: dict[int, BlockChunk] = {}
+        # Those of them that were never opened: they are sealed, but have no replicas and no data yet.
+        self._unplaced: dict[int, None] = {}
         #: Open chunks whose client writes to all replicas itself, each with its file.
         self.direct: dict[int, str] = {}
         # Chunks that several files have since a snapshot: how many beside the first.
@@ -125,6 +127,7 @@ class ChunkTable:
         """Close a chunk at this length, or let only its blocks change."""
         if block_bytes:
             self.blocks[chunk] = BlockChunk(block_bytes)
+            self._unplaced[chunk] = None
         self._length = written(self._length, chunk, length_bytes)
         self._sealed = written(self._sealed, chunk, True)
         self.direct.pop(chunk, None)
@@ -152,6 +155,7 @@ class ChunkTable:
         """Raise the version of a chunk; ``servers`` as in :class:`.log_records.VersionRaised`."""
         if chunk in self.blocks:
             self.blocks[chunk] = BlockChunk(self.blocks[chunk].block_bytes, servers)
+            self._unplaced.pop(chunk, None)
         assert version > self._version[chunk], f"chunk {chunk}: version {version} after {self._version[chunk]}"
         self._version = written(self._version, chunk, version)
         self.raised.append(chunk)
@@ -184,8 +188,19 @@ class ChunkTable:
         return 0 <= chunk < self.count and bool(self._present[chunk])
 
     def is_complete(self, chunk: int) -> bool:
-        """Whether a chunk of the table is sealed, and still needed."""
-        return bool(self._present[chunk] and self._sealed[chunk])
+        """Whether a chunk of the table must have all its replicas: it is sealed, placed, and still needed."""
+        return bool(self._present[chunk] and self._sealed[chunk]) and chunk not in self._unplaced
+
+    def complete(self, chunks: slice | Ints = slice(None)) -> npt.NDArray[np.bool_]:
+        """:meth:`is_complete` for each of these chunks."""
+        return self.present[chunks] & self.placed(chunks)
+
+    def placed(self, chunks: slice | Ints) -> npt.NDArray[np.bool_]:
+        """Whether each of these chunks is sealed and was given replicas, even if it has been removed since."""
+        if not self._unplaced:
+            return self.sealed[chunks]
+        numbers = np.arange(*chunks.indices(self.count)) if isinstance(chunks, slice) else chunks
+        return self.sealed[chunks] & ~np.isin(numbers, list(self._unplaced))
 
     def version(self, chunk: int) -> int:
         """The version of a chunk of the table."""

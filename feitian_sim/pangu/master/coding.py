@@ -20,6 +20,8 @@ from collections import deque
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 
+import numpy as np
+
 from feitian_sim.kernel import Stream
 from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Send
@@ -215,6 +217,7 @@ class Coder:
     def _make_stripe(self, attempt: _Attempt, data: list[int], now_ns: int) -> list[Effect]:
         context, stripe, targets = self._context, attempt.order.stripe, attempt.order.targets
         number = self._table.count
+        context.missing_balance -= context.missing_replicas(np.array(data, dtype=np.int64))
         effects = context.log(StripeAdded(stripe.chunks, targets))
         written_bytes = 0
         for chunk, length_bytes, source, target in zip(

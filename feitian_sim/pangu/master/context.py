@@ -9,6 +9,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+import numpy as np
+
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.master.chunk_table import Counts, Ints, Locations
 from feitian_sim.pangu.master.effects import Effect, Log, Send
@@ -67,6 +69,9 @@ class MasterContext:
     settled: bool = False
     #: By server that is being decommissioned: tickets of the requests that wait for its end.
     awaited: dict[int, list[int]] = field(default_factory=dict)
+    #: Running balance of missing replicas, valid once ``settled``: those found missing, less those that were restored,
+    #: came back or were deleted. No decision uses it; observers compare it with ``locations``.
+    missing_balance: int = 0
     orphans: OrphanedReplicas = field(init=False)
 
     def __post_init__(self) -> None:
@@ -89,6 +94,10 @@ class MasterContext:
         lacking: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
         return lacking
 
+    def missing_replicas(self, chunks: slice | Ints = slice(None)) -> int:
+        """Replicas that the complete chunks among these are missing in all."""
+        return int(self.lacking(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
+
     def group(self, chunk: int) -> tuple[int, ...]:
         """The servers that the rule of placement is about: those of the replicas of a chunk, or of its whole stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
@@ -108,6 +117,9 @@ class MasterContext:
         """Apply and log a record; ``then`` waits until it is durable. Replicas of chunks that it removed are dropped."""
         removed = self.state.apply(record)
         effects: list[Effect] = [Log(record, then)]
+        if removed and self.missing_balance:
+            chunks = np.array(removed, dtype=np.int64)
+            self.missing_balance -= int(self.lacking(chunks).clip(min=0)[self.state.chunks.placed(chunks)].sum())
         for chunk in removed:
             self.leases.end(chunk)
             effects.extend(self.drop(server, (chunk,)) for server in self.locations.forget(chunk))

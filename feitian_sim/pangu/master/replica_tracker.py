@@ -197,6 +197,7 @@ class ReplicaTracker:
         lacking = context.replicas - context.locations.copies(chunk)
         if lacking <= 0:
             return []
+        context.missing_balance += lacking
         lost = Emit(ReplicasLost("-", "missing when the chunk was sealed", lacking))
         return [lost, *self._short(np.array([chunk], dtype=np.int64), now_ns)]
 
@@ -207,7 +208,10 @@ class ReplicaTracker:
     def restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
         """A clone has arrived at ``server``, and counts from now on."""
         context = self._context
+        copies = context.locations.copies(chunk)
         context.locations.add(chunk, server)
+        if copies < min(context.locations.copies(chunk), context.wanted(chunk)):
+            context.missing_balance -= context.state.chunks.is_complete(chunk)
         context.locations.touch(chunk, now_ns)
         effects = self._available([chunk])
         if context.stripes is not None:
@@ -247,6 +251,7 @@ class ReplicaTracker:
         table = self._context.state.chunks
         live = self._context.locations.live(table.count)
         short = np.flatnonzero(table.present & (self._context.lacking() > 0))
+        self._context.missing_balance = self._context.missing_replicas(short)
         unknown = short[live[short] == 0]
         # No server has reported a replica. A dead server may hold one, so these chunks count as unavailable, not as
         # lost.
@@ -309,6 +314,7 @@ class ReplicaTracker:
     def _found(self, server: int, chunks: Ints, now_ns: int) -> list[Effect]:
         context = self._context
         context.locations.add_many(chunks, server)
+        context.missing_balance -= int(context.state.chunks.complete(chunks).sum())
         context.repair.add(chunks[context.lacking(chunks) > 0].tolist(), now_ns)
         return self._available(chunks.tolist() if self._unavailable else ()) + self._judge_stripes(chunks, now_ns)
 
@@ -364,7 +370,9 @@ class ReplicaTracker:
     def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
         """The fact that replicas are missing. Open chunks count when they are sealed: a writer may abandon them
         before."""
-        count = int(self._context.state.chunks.sealed[chunks].sum())
+        context = self._context
+        context.missing_balance += int((context.state.chunks.complete(chunks) & (context.lacking(chunks) > 0)).sum())
+        count = int(context.state.chunks.sealed[chunks].sum())
         return [Emit(ReplicasLost(server, cause, count))] if count else []
 
     def _short(self, chunks: Ints, now_ns: int) -> list[Effect]:

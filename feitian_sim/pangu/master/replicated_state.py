@@ -7,6 +7,7 @@ records in the same order give the same state on every master. The log itself is
 from __future__ import annotations
 
 from collections import OrderedDict
+from collections.abc import Callable
 from typing import assert_never
 
 import numpy as np
@@ -75,9 +76,13 @@ class MasterState:
         self.roster = Roster()
         self.retries = RetryCache()
         self.records_applied = 0
+        #: Called before each record is applied; for observers.
+        self.before_change: Callable[[], object] | None = None
 
     def apply(self, record: Record) -> tuple[int, ...]:
         """Apply one record; returns the chunks that no file has any more."""
+        if self.before_change is not None:
+            self.before_change()
         self.records_applied += 1
         match record:
             case FileCreated():

@@ -11,7 +11,6 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware.facts import (
-    DiskFailed,
     MachineCrashed,
     MachineRestarted,
     MachineSwitchedOff,
@@ -28,7 +27,6 @@ from feitian_sim.pangu.facts import (
     RepairQueue,
     Shortage,
     Survival,
-    Unserved,
 )
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Counts, Locations
 from feitian_sim.pangu.master.context import MasterContext
@@ -39,9 +37,10 @@ from feitian_sim.pangu.move_facts import Balance
 from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.intact_count import IntactCount, ServerShare
 from feitian_sim.pangu.observer.masters import Masters
+from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.shortfall import Shortfall
 from feitian_sim.pangu.observer.stripe_truth import StripeOnDisks
-from feitian_sim.pangu.stripe_facts import Exposure, PieceDropped, Space
+from feitian_sim.pangu.stripe_facts import PieceDropped, Space
 from feitian_sim.pangu.trace_facts import ReplicaDropped, ReplicasTold, SpaceTold
 
 Ints = npt.NDArray[np.int64]
@@ -59,6 +58,7 @@ class GroundTruth:
         snapshot: Callable[[], MasterState],
         acknowledged: AcknowledgedWrites,
         disk_use: DiskUse,
+        risk: RiskObserver,
         replicas: int,
         tells_exposure: bool = False,
     ) -> None:
@@ -72,8 +72,7 @@ class GroundTruth:
         self._disk_use = disk_use
         self._replicas = replicas
         self._up = IntactCount(keepers, replicas, lambda keeper: keeper.machine.up)
-        self._served = IntactCount(keepers, replicas, lambda keeper: keeper.served)
-        self._unserved = 0
+        self._risk = risk
         #: The number of missing replicas in the last sample, and when it last grew.
         self.missing = (0, 0)
         # What the active master knows to be missing, and its locations.
@@ -85,10 +84,6 @@ class GroundTruth:
             for server, keeper in keepers.items():
                 keeper.on_drop = partial(self._tell_dropped, server)
             sim.facts.subscribe(MachineSwitchedOff, self._tell_removed)
-        if sim.facts.wants(Unserved):
-            for keeper in keepers.values():
-                keeper.on_unserved = self._look_for_unserved
-            sim.facts.subscribe(DiskFailed, lambda _time_ns, _fact: self._look_for_unserved())
 
     def _note_changes(self) -> None:
         """Note each server whose replicas or machine change: the others need not be looked at again."""
@@ -96,7 +91,7 @@ class GroundTruth:
 
         def note(server: int) -> None:
             self._up.note(server)
-            self._served.note(server)
+            self._risk.note(server)
 
         def note_machine(_time_ns: int, fact: _MachineFact) -> None:
             if fact.machine in index:
@@ -110,7 +105,7 @@ class GroundTruth:
     def load(self) -> None:
         """The dataset was just placed: its replicas need not be looked for."""
         self._up.load(self.state())
-        self._served.load(self.state())
+        self._risk.load()
 
     def intact_replicas(self, state: MasterState) -> Counts:
         """Undamaged replicas of the right version on machines that are up, by chunk."""
@@ -128,14 +123,12 @@ class GroundTruth:
         core = self._masters.core
         if facts.wants(Redundancy):
             self._sample_redundancy(self.state())
-        if self._unserved:
-            self._look_for_unserved()
         if facts.wants(RepairQueue):
             repair = core.context.repair if core is not None else None
             queued = repair.queued_count if repair is not None else 0
             self._sim.emit(RepairQueue(queued, repair.running_count if repair is not None else 0))
-        if core is not None and facts.wants(Shortage):
-            self._sim.emit(Shortage(self._shortage(core.context)))
+        if core is not None and core.context.settled and facts.wants(Shortage):
+            self._sim.emit(Shortage(self._shortage(core.context), core.context.missing_balance))
         if core is not None and facts.wants(Balance):
             self._sample_balance(core.context)
 
@@ -165,15 +158,6 @@ class GroundTruth:
         self.missing = (total, self._sim.now if total > before else since_ns)
         for level, chunks in enumerate(shortfall.by_level):
             self._sim.emit(Redundancy(level, chunks))
-        if self._tells_exposure:
-            self._sim.emit(Exposure(sum(shortfall.by_level[1:]), shortfall.critical))
-
-    def _look_for_unserved(self) -> None:
-        """A chunk server has ended or a disk has failed (or is back): count the chunks that no server can serve."""
-        unserved = self._served.shortfall(self.state()).unreadable
-        if unserved != self._unserved:
-            self._unserved = unserved
-            self._sim.emit(Unserved(unserved))
 
     # What was acknowledged
 
@@ -190,7 +174,7 @@ class GroundTruth:
         """The bytes of the files, and those stored for them; a replica or a piece that is missing counts as stored."""
         state = self.state()
         table = state.chunks
-        lengths = table.lengths.astype(np.int64) * (table.present & table.sealed)
+        lengths = table.lengths.astype(np.int64) * table.complete()
         stored_bytes = int(np.sum(lengths * np.maximum(self.intact_replicas(state), table.wanted(self._replicas))))
         lengths *= _of_files(table)
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
@@ -201,14 +185,14 @@ class GroundTruth:
         shortfall = self._up.shortfall(state)
         chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_of_files(state.chunks).sum())
         if not shortfall.unreadable:
-            return Survival(chunks, 0)
+            return Survival(chunks, 0, shortfall.under_replicated)
         found = self.intact_replicas(state).copy()
         for keeper in self._keepers.values():
             if not keeper.machine.up:
                 ServerShare(keeper).refresh(found, state, [], counts=True)
         everywhere = Shortfall(state.chunks, self._replicas)
         everywhere.update(found, [])
-        return Survival(chunks, everywhere.unreadable)
+        return Survival(chunks, everywhere.unreadable, shortfall.under_replicated)
 
     def state(self) -> MasterState:
         """The state of the active master, or while there is none the state that a new one would recover."""
@@ -359,7 +343,7 @@ class DurableState:
 
 def _of_files(table: ChunkTable) -> npt.NDArray[np.bool_]:
     """Mask of the sealed chunks that a file has."""
-    found: npt.NDArray[np.bool_] = table.present & table.sealed
+    found = table.complete()
     if table.stripes is not None:
         found[table.stripes.without_file()] = False
     return found

@@ -8,23 +8,49 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted
+from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted, Traffic
 from feitian_sim.kernel import Simulation, Unfinished
 from feitian_sim.pangu.facts import CorruptionFound, CorruptionRepaired, MasterReady, MasterStopped, Repair, ServerDead
 from feitian_sim.pangu.master.master import Master
-from feitian_sim.pangu.move_facts import ServerDrained
+from feitian_sim.pangu.move_facts import ReplicaMoved, ServerDrained
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
+from feitian_sim.pangu.observer.risk import RiskObserver
+from feitian_sim.pangu.stripe_facts import StripeCoded
+
+_TRANSFERS = {Repair.kind: "repair", ServerDrained.kind: "drain", StripeCoded.kind: "coding"}
+
+
+def with_open_traffic(work: Iterable[Unfinished], undetected_ns: int | None) -> Iterator[Unfinished]:
+    """The unfinished work, and one ``hardware.traffic`` entry for each activity that still has data to transfer.
+
+    The activities are repair, drain, balance and coding. Totals of their traffic are lower bounds. ``undetected_ns``:
+    a time at which chunks were at risk from a failure that the master had yet to detect; their repair is still to come.
+    """
+    starts_ns = {} if undetected_ns is None else {"repair": undetected_ns}
+    for entry in work:
+        yield entry
+        if activity := entry.what if entry.ends_as == ReplicaMoved.kind else _TRANSFERS.get(entry.ends_as):
+            starts_ns[activity] = min(entry.start_ns, starts_ns.get(activity, entry.start_ns))
+    for activity, start_ns in starts_ns.items():
+        yield Unfinished(Traffic.kind, activity, "", start_ns, 1)
 
 
 class OpenWork:
     """The unfinished work of one cell. ``servers``: the machines of its chunk servers."""
 
     def __init__(
-        self, sim: Simulation, truth: GroundTruth, masters: Masters, servers: Iterable[str], replicas: int
+        self,
+        sim: Simulation,
+        truth: GroundTruth,
+        risk: RiskObserver,
+        masters: Masters,
+        servers: Iterable[str],
+        replicas: int,
     ) -> None:
         self._sim = sim
         self._truth = truth
+        self._risk = risk
         self._masters = masters
         self._replicas = replicas
         # Machines that are down and that the master has not declared dead yet: since when.
@@ -66,8 +92,16 @@ class OpenWork:
     def publish(self) -> None:
         """Publish what is unfinished, at the end of the run."""
         if self._sim.facts.wants(Unfinished):
-            for told in (*self._of_masters(), *self._open_corruptions()):
-                self._sim.emit(told)
+            work = (*self._of_masters(), *self._open_corruptions())
+            for entry in with_open_traffic(work, self._sim.now if self._has_undetected_failure() else None):
+                self._sim.emit(entry)
+
+    def _has_undetected_failure(self) -> bool:
+        """Whether chunks are at risk, and the master is absent or still counts on a server that does not serve."""
+        core = self._masters.core
+        if not self._risk.at_risk:
+            return False
+        return core is None or not core.context.settled or not all(map(self._risk.is_serving, core.context.registered))
 
     def _of_masters(self) -> Iterator[Unfinished]:
         """Failures that were not detected yet, fail-overs, drains, repairs and moves.

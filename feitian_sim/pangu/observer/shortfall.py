@@ -60,6 +60,11 @@ class Shortfall:
         """Replicas that all chunks together lack."""
         return sum(level * chunks for level, chunks in enumerate(self.by_level))
 
+    @property
+    def under_replicated(self) -> int:
+        """Chunks of files that are missing a replica, or whose stripe is missing a piece."""
+        return sum(self._chunks[1:-1]) + (0 if self._stripes is None else self._stripes.under_replicated)
+
     def short_among(self, chunks: Ints) -> int:
         """Number of these chunks that lack a replica, or whose stripe lacks a piece."""
         lacks = self._lacks[chunks[chunks < self._known]]
@@ -114,7 +119,7 @@ class Shortfall:
                     self._chunks[now] += 1
 
     def _lacking(self, good: Counts, chunks: slice | Ints) -> Counts:
-        counts = self._table.present[chunks] & self._table.sealed[chunks]
+        counts = self._table.complete(chunks)
         if self._stripes is not None:
             counts &= ~self._table.coded[chunks]
         lacking = np.clip(self._replicas - good[chunks], 0, self._replicas)
@@ -143,6 +148,11 @@ class StripeShortfall:
     def by_level(self) -> list[int]:
         """Stripes that lack 0, 1, ... pieces."""
         return [self._stripes.count - self._stripes.removed_count - len(self._short), *self._by_level[1:]]
+
+    @property
+    def under_replicated(self) -> int:
+        """Chunks of files whose stripe is missing a piece."""
+        return sum(len(self._stripes.of_files(stripe)) for stripe in self._short)
 
     def short_among(self, chunks: Ints) -> int:
         """Number of these chunks whose stripe lacks a piece."""

@@ -1,0 +1,108 @@
+"""The risk observer: the exact instants at which chunks lose and regain redundancy, by ground truth.
+
+A replica counts while it is intact and its chunk server runs, is not paused and can reach the masters.
+
+The observer schedules no event, so it cannot change a run. It is notified before each change. The first notification of
+an instant evaluates the state that the previous instant with changes left behind, and the facts carry that earlier time
+as ``since_ns``. The results therefore do not depend on the sampling period.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+
+from feitian_sim.hardware import Daemon, DataCenter, Machine
+from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
+from feitian_sim.pangu.facts import AtRisk, MasterReady, MasterStopped, Unserved
+from feitian_sim.pangu.master.replicated_state import MasterState
+from feitian_sim.pangu.observer.intact_count import IntactCount
+from feitian_sim.pangu.reachability import Reachability
+from feitian_sim.pangu.stripe_facts import Exposure
+
+
+class RiskObserver:
+    """Emits :class:`AtRisk`, :class:`Unserved` and, if ``emits_exposure``, :class:`Exposure` for one cell.
+
+    ``stores`` and ``daemons``: the replicas and the process of each chunk server, by machine index. ``state()``: the
+    current metadata.
+    """
+
+    def __init__(
+        self,
+        datacenter: DataCenter,
+        stores: dict[int, LocalReplicas],
+        daemons: Sequence[Daemon],
+        masters: Sequence[Machine],
+        state: Callable[[], MasterState],
+        replicas: int,
+        emits_exposure: bool,
+    ) -> None:
+        self._sim = sim = datacenter.sim
+        self._stores = stores
+        self._daemons = daemons
+        self._state = state
+        self._emits_exposure = emits_exposure
+        self._reachability = Reachability(datacenter, masters)
+        # Copies of the live state, which has already changed when its notification arrives.
+        self._responsive = [True] * len(stores)
+        self._serving = [False] * len(stores)
+        self._count = IntactCount(stores, replicas, lambda store: self._serving[store.machine.index])
+        # The instant of the changes that were not evaluated yet.
+        self._changed_ns: int | None = 0
+        self._unserved = 0
+        self._exposure: tuple[int, int] | None = None
+        #: Whether any chunk was missing a replica at the last evaluation.
+        self.at_risk = False
+        self._is_wanted = any(map(sim.facts.wants, (AtRisk, Unserved, Exposure)))
+        if self._is_wanted:
+            datacenter.on_change(self._note_machine)
+            for kind in (MasterReady, MasterStopped):
+                sim.facts.subscribe(kind, lambda _time_ns, _fact: self.before_change())
+
+    def load(self) -> None:
+        """Start from a dataset that was just placed."""
+        if self._is_wanted:
+            self._count.load(self._state())
+
+    def before_change(self) -> None:
+        """Call before each change of the metadata."""
+        if self._changed_ns != self._sim.now:
+            self.evaluate()
+            self._changed_ns = self._sim.now
+
+    def note(self, server: int) -> None:
+        """Call before each change of a server's replicas, and when its process starts or stops."""
+        self.before_change()
+        self._serving[server] = self._stores[server].served and self._responsive[server]
+        self._count.note(server)
+
+    def is_serving(self, server: int) -> bool:
+        """Whether the replicas of a server count now."""
+        return self._serving[server]
+
+    def _note_machine(self, changed: Machine | None) -> None:
+        if changed is None:
+            self._reachability.choose_master()
+        for server in self._stores if changed is None else (changed.index,):
+            if server in self._stores:
+                responsive = not self._daemons[server].paused and self._reachability.reaches(self._stores[server].machine)
+                if responsive != self._responsive[server]:
+                    self._responsive[server] = responsive
+                    self.note(server)
+
+    def evaluate(self) -> None:
+        """Emit what has changed since the last evaluation. Call it at the end of the run."""
+        since_ns, self._changed_ns = self._changed_ns, None
+        if since_ns is None or not self._is_wanted:
+            return
+        shortfall = self._count.shortfall(self._state())
+        degraded = sum(shortfall.by_level[1:])
+        if (degraded > 0) != self.at_risk:
+            self.at_risk = degraded > 0
+            self._sim.emit(AtRisk(since_ns, self.at_risk))
+        if shortfall.unreadable != self._unserved:
+            self._unserved = shortfall.unreadable
+            self._sim.emit(Unserved(since_ns, self._unserved))
+        if self._emits_exposure and (degraded, shortfall.critical) != self._exposure:
+            self._exposure = degraded, shortfall.critical
+            self._sim.emit(Exposure(since_ns, *self._exposure))
