@@ -25,6 +25,6 @@ faults:
   - {kind: rack-power-loss, at: 5m, duration: 20m, target: {rack: r3}}
 
 expect:
+  - pangu.time_at_risk_s < 20m
   - pangu.chunks_lost == 0
   - pangu.wrong_bytes_count == 0
-  - pangu.restored_s < 20m

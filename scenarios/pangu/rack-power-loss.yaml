@@ -25,6 +25,7 @@ faults:
   - {kind: rack-power-loss, at: 10m, duration: 40m, target: {rack: r3}}
 
 expect:
+  - pangu.time_at_risk_s < 45m   # the rack is back after 40 minutes at the latest
   - pangu.chunks_lost == 0
   - pangu.wrong_bytes_count == 0
   - pangu.recovery_s.p95 < 30m

@@ -25,4 +25,5 @@ faults:
   - {kind: rack-power-loss, at: 5m, duration: 10m, target: {rack: r2}}
 
 expect:
+  - pangu.time_at_risk_s < 15m
   - pangu.chunks_lost == 0
