@@ -11,12 +11,13 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time, phases
+from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.answer.requests import Requests
 from feitian_sim.experiments.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.services.ecs.metrics import outages
+from feitian_sim.services.rds.metrics import failover_times
 
 #: A request is slow if it takes this many times the p99 before the incident, and longer than any request before it.
 _SLOW = 2.0
@@ -158,6 +159,11 @@ def _last(found: Mapping[str, Column], column: str = "time_s") -> float:
     return float(found[column].max())
 
 
+def _overall(what: str, start_s: Floats, end_s: Floats, cause: str) -> _Span:
+    """One span from the first start to the last end; an end at infinity is one that did not come."""
+    return what, float(start_s.min()), float(end_s.max()) if np.isfinite(end_s).all() else None, cause
+
+
 def _counted(count: int, noun: str) -> str:
     return f"{count:,} {noun}{'' if count == 1 else 's'}"
 
@@ -187,13 +193,18 @@ def _pangu(incident: _Incident) -> Iterator[_Span]:
             _first(dead),
             f"{_counted(len(dead['time_s']), 'chunk server')} declared dead",
         )
+    since_s, at_risk = (incident.run.column("pangu.at_risk", name) for name in ("since_s", "at_risk"))
+    until_s = np.append(since_s[1:], np.inf)
+    exposed = (at_risk > 0) & (until_s > incident.start_s) if len(since_s) else np.zeros(0, dtype=bool)
+    if exposed.any():
+        yield _overall("chunks at risk", since_s[exposed], until_s[exposed], "until full redundancy")
     repairs = incident.after("pangu.repair")
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
-        restored = [phase.time_s for phase in phases(incident.run, incident.run.duration_s) if phase.name == "restored"]
         cause = f"{_counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
         if missing := _under_replicated_at_end(incident):
             cause += f", {missing:,} left when the fault ended"
-        yield "re-replication", float(repairs["started_s"][started].min()), restored[0] if restored else None, cause
+        end_s = None if incident.run.last("pangu.at_risk", "at_risk") else _last(repairs)
+        yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
 
 
 def _under_replicated_at_end(incident: _Incident) -> int:
@@ -239,18 +250,19 @@ def _partitions(incident: _Incident) -> Iterator[_Span]:
 
 def _instances(incident: _Incident) -> Iterator[_Span]:
     down_s, back_s = outages(incident.run)
-    since = down_s >= incident.start_s
-    if since.any():
-        end_s = float(back_s[since].max())
-        cause = f"{_counted(int(since.sum()), 'instance')} to boot again"
-        yield "instances down", float(down_s[since].min()), end_s if np.isfinite(end_s) else None, cause
+    if (since := down_s >= incident.start_s).any():
+        cause = f"{_counted(int(since.sum()), 'outage')}, until reachable or rebooted"
+        yield _overall("VMs down", down_s[since], back_s[since], cause)
+    if stalls := incident.after("ecs.disk_stalled"):
+        cause = f"{_counted(len(np.unique(stalls['instance'])), 'VM')} waited for Pangu"
+        yield _overall("disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), cause)
 
 
 def _databases(incident: _Incident) -> Iterator[_Span]:
-    stopped = incident.after("rds.primary_stopped")
-    if stopped:
-        end_s = _back_s(stopped, incident.after("rds.primary_ready"), "database")
-        yield "no primary", _first(stopped), end_s, "lease expiry, then promotion or a reboot"
+    failovers = [times_s for times_s in failover_times(incident.run) if times_s[0] >= incident.start_s]
+    if failovers:
+        lost_s, _, served_s = np.array(failovers).T
+        yield _overall("no primary", lost_s, served_s, f"{_counted(len(failovers), 'failover')}: lease expiry, promotion")
 
 
 def _applications(incident: _Incident) -> Iterator[_Span]:
@@ -289,8 +301,7 @@ def _waves(
     start_s, end_s = start_s[order], np.maximum.accumulate(end_s[order])
     breaks = np.flatnonzero(start_s[1:] > end_s[:-1] + _QUIET_S) + 1
     for wave in np.split(np.arange(len(start_s)), breaks[: max_waves - 1]):
-        last_s = float(end_s[wave[-1]])
-        yield what, float(start_s[wave[0]]), last_s if np.isfinite(last_s) else None, cause(len(wave))
+        yield _overall(what, start_s[wave], end_s[wave], cause(len(wave)))
 
 
 def _alarms(incident: _Incident) -> Iterator[_Span]:

@@ -71,7 +71,7 @@ def _times_s(tables: Tables, kind: str, database: str, **values: object) -> Floa
     return rows(tables.columns(kind), database=database, **values).get("time_s", np.zeros(0))
 
 
-def _failovers(tables: Tables) -> Iterator[tuple[float, float, float]]:
+def failover_times(tables: Tables) -> Iterator[tuple[float, float, float]]:
     """For each failover, when the primary was lost, the next was elected, and that one served; infinity if not yet."""
     unreachable = unreachable_hosts(tables)
     for name, terms in _by_database(tables.columns("rds.primary_located")):
@@ -90,10 +90,10 @@ def _failovers(tables: Tables) -> Iterator[tuple[float, float, float]]:
 
 
 def _failover(first: int, last: int) -> Callable[[Tables], Measured]:
-    """The time between two of the three instants of each failover (:func:`_failovers`)."""
+    """The time between two of the three instants of each failover (:func:`failover_times`)."""
 
     def measured(tables: Tables) -> Measured:
-        found = list(_failovers(tables))
+        found = list(failover_times(tables))
         parts = [(times_s[first], times_s[last]) for times_s in found if math.isfinite(times_s[first])]
         return lengths(parts, tables) if found else None
 
