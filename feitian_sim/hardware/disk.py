@@ -486,6 +486,11 @@ class Disk:
         oldest = self._queue.oldest
         return self._sim.now - oldest.since_ns if oldest is not None else 0
 
+    @property
+    def queue_busy_ns(self) -> int:
+        """Time for which it has served small requests and positioned, so far."""
+        return 0 if self._queue.power is None else self._queue.power.busy_ns
+
     def transfer_ns(self, link: int, size_bytes: int) -> int:
         """Time for which the disk works for so many bytes of a bulk transfer over one of its links."""
         return int(size_bytes / self._link_rates[link] * self.slow_factor * SECOND)

@@ -102,6 +102,11 @@ class Flow:
         return self._engine.rate_of(self.slot) if self.active else 0.0
 
     @property
+    def cap_bytes_per_s(self) -> float:
+        """Its rate limit, while it is active; may be infinite."""
+        return self._engine.cap_of(self.slot)
+
+    @property
     def carried_bytes(self) -> int:
         """The bytes that it has carried until now, while it is active; reading changes nothing."""
         return self._engine.carried_by(self)
@@ -175,6 +180,10 @@ class FlowEngine:
         self._carried: _Sums = defaultdict(lambda: [0, 0])
         #: Told of every flow at its begin and at its end, where accounts are kept.
         self.accounting: Accounting | None = None
+        #: The same for background flows only.
+        self.background: Accounting | None = None
+        #: By link: the time that the bytes of ended flows have taken of it, at its capacity when they ended.
+        self.busy_s: defaultdict[int, float] = defaultdict(float)
         #: Called for every flow that has delivered all its bytes, where invariants need that.
         self.on_delivered: Callable[[Flow], object] | None = None
         self._slots = Slots()
@@ -221,6 +230,8 @@ class FlowEngine:
         flow.traffic_class = traffic_class
         if self.accounting is not None:
             self.accounting.began(flow)
+        if traffic_class == "background" and self.background is not None:
+            self.background.began(flow)
         if blocked:
             self._slots.limit(flow.slot, 0.0)
         if owner is not None:
@@ -280,7 +291,11 @@ class FlowEngine:
 
     def drop(self, flow: Flow) -> None:
         """Remove a flow that was cancelled or has ended."""
-        self._count(self._carried, flow)
+        sent = self.carried_by(flow)
+        self._count(self._carried, flow, sent)
+        self._add_busy(self.busy_s, flow, sent)
+        if flow.traffic_class == "background" and self.background is not None:
+            self.background.ended(flow)
         if self.accounting is not None:
             self.accounting.ended(flow)
         slot, flow.slot = flow.slot, -1
@@ -314,8 +329,25 @@ class FlowEngine:
         """Bytes carried so far by each class of link, and their energy; reading changes nothing."""
         carried: _Sums = defaultdict(lambda: [0, 0], {name: list(sums) for name, sums in self._carried.items()})
         for flow in self._flows.values():
-            self._count(carried, flow)
+            self._count(carried, flow, self.carried_by(flow))
         return {name: (sent, used) for name, (sent, used) in carried.items()}
+
+    def busy_now_s(self) -> defaultdict[int, float]:
+        """A copy of :attr:`busy_s` that includes the flows in flight."""
+        busy_s = self.busy_s.copy()
+        for flow in self._flows.values():
+            self._add_busy(busy_s, flow, self.carried_by(flow))
+        return busy_s
+
+    def _add_busy(self, busy_s: defaultdict[int, float], flow: Flow, sent: int) -> None:
+        capacity_of = self._links.capacity.item
+        for link in flow.path:
+            if capacity := capacity_of(link) or self._links.nominal_bytes_per_s(link):
+                busy_s[link] += sent / capacity
+
+    def cap_of(self, slot: int) -> float:
+        """Rate limit of the flow in a slot, bytes per second."""
+        return self._slots.own_cap[slot]
 
     def link_rates(self) -> dict[int, float]:
         """The present rates of all flows on each link, added up in the order of the flows."""
@@ -370,8 +402,7 @@ class FlowEngine:
         """Bytes that an active flow has carried until now; reading changes nothing."""
         return self._slots.delivered(flow.slot, flow.size_bytes, self.sim.now)
 
-    def _count(self, carried: _Sums, flow: Flow) -> None:
-        sent = self.carried_by(flow)
+    def _count(self, carried: _Sums, flow: Flow, sent: int) -> None:
         classes, energy = self._links.classes, self._links.byte_femtojoules
         for link in flow.path:
             sums = carried[classes[link]]

@@ -91,16 +91,17 @@ def _nothing(*_: object) -> None:
 class _Outlet:
     """The queue before a sender's card: until when the card is busy."""
 
-    __slots__ = ("free_ns",)
+    __slots__ = ("busy_ns", "free_ns")
 
     def __init__(self) -> None:
         self.free_ns = 0
+        self.busy_ns = 0
 
 
 class _Inlet:
     """The queues before a receiver's card and before the thread that takes messages in: first come, first served."""
 
-    __slots__ = ("_free_ns", "_taken_ns", "coming", "late")
+    __slots__ = ("_free_ns", "_taken_ns", "busy_ns", "coming", "late", "thread_busy_ns")
 
     def __init__(self) -> None:
         #: A heap by time of arrival; of those that arrive at once the one sent first goes first.
@@ -109,6 +110,7 @@ class _Inlet:
         self.late: deque[_Message] | None = None
         self._free_ns = 0
         self._taken_ns = 0
+        self.busy_ns = self.thread_busy_ns = 0
 
     def serve(self, now_ns: int) -> None:
         """Compute when each arrived message is taken in: no message sent from now on can come before it."""
@@ -116,7 +118,9 @@ class _Inlet:
         while coming and coming[0][0] <= now_ns:
             there_ns, _, message = heappop(coming)
             through_ns = free_ns = (there_ns if there_ns > free_ns else free_ns) + message.card_ns
+            self.busy_ns += message.card_ns
             if message.take_ns:
+                self.thread_busy_ns += message.take_ns
                 through_ns = taken_ns = (free_ns if free_ns > taken_ns else taken_ns) + message.take_ns
                 if message.take_ns > SLOW_THREAD_NS:
                     self._note_late(message, now_ns)
@@ -251,6 +255,7 @@ class Messenger:
         if sender is not None and sender.flows:
             begins_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), begins_ns, out_card_ns)
         outlet.free_ns = out_ns = begins_ns + out_card_ns
+        outlet.busy_ns += out_card_ns
         there_ns = out_ns + pair.way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if not target.up:
             if on_loss is not None:
@@ -291,6 +296,7 @@ class Messenger:
         if sender is not None and sender.flows:
             begins_ns += sender.wait_ns(sender.bulk_ns(leaves_ns), begins_ns, out_card_ns)
         outlet.free_ns = out_ns = begins_ns + out_card_ns
+        outlet.busy_ns += out_card_ns
         way_ns = pair.way_ns + self._added_ns(path, size_bytes) + fate.delay_ns
         there_ns = out_ns + way_ns + int(pair.jitter.uniform() * self._jitter_ns)
         if lost:
@@ -335,6 +341,11 @@ class Messenger:
         self._next_number += 1
         heappush(message.pair.inlet.coming, (there_ns, self._next_number, message))
         self._sim.call_later(message.due_ns - self._sim.now, self._enter, message)
+
+    def busy_ns(self, station: Station) -> tuple[int, int, int]:
+        """Time that messages have taken so far of a station's NIC, out and in, and of the thread that receives them."""
+        outlet, inlet = self._outlets.get(station.index) or _Outlet(), self._inlets.get(station.index) or _Inlet()
+        return outlet.busy_ns, inlet.busy_ns, inlet.thread_busy_ns
 
     def release(self) -> None:
         """A clog has ended: messages that no other clog holds arrive at once, in the order of sending."""

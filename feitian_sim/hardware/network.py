@@ -7,6 +7,7 @@ machines cannot reach each other stand still; messages between them are lost.
 from __future__ import annotations
 
 import math
+from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any, Protocol
@@ -14,7 +15,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 from feitian_sim.hardware.accounts import FlowAccounting, MeasuredMessenger
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.hardware.facts import DiskAccessed, LinkCrossed, SwitchLost, SwitchRestored
-from feitian_sim.hardware.flows import Carried, FlowEngine
+from feitian_sim.hardware.flows import Accounting, Carried, FlowEngine
 from feitian_sim.hardware.flows import Flow as Flow
 from feitian_sim.hardware.links import Links
 from feitian_sim.hardware.message_faults import MessageInjector
@@ -78,6 +79,8 @@ class Network:
         self.weights = self._flows.weights
         #: The links that small requests share with bulk transfers, each from its first transfer on.
         self.shared: Mapping[int, SharedLink] = self._flows.shared
+        #: By link: the seconds that the bytes of ended flows have taken of it.
+        self.link_busy_s: Mapping[int, float] = self._flows.busy_s
         #: The disk of each read link and write link.
         self.disks: dict[int, Disk] = {}
         #: The largest transfer that a disk serves as one request.
@@ -286,6 +289,14 @@ class Network:
     def link_rates(self) -> dict[int, float]:
         """The rates of all bulk flows together on each link that has any (bytes per second); reading changes nothing."""
         return self._flows.link_rates()
+
+    def link_busy_now_s(self) -> defaultdict[int, float]:
+        """A copy of :attr:`link_busy_s` that includes the flows in flight."""
+        return self._flows.busy_now_s()
+
+    def observe_background(self, observer: Accounting) -> None:
+        """Notify an observer of the start and the end of each transfer of the class ``background``."""
+        self._flows.background = observer
 
     # For faults
 

@@ -41,13 +41,15 @@ class PowerDraw:
     ``curve``: watts at equal steps of load. ``units``: its cores; 1 for a disk. ``off_watts``: while it does not work.
     """
 
-    __slots__ = ("_busy", "_by_load", "_meter", "_off_watts", "_working", "microwatts")
+    __slots__ = ("_busy", "_busy_shift", "_by_load", "_meter", "_off_watts", "_working", "microwatts")
 
     def __init__(self, meter: TimeIntegral, curve: tuple[float, ...], units: int = 1, off_watts: float = 0.0) -> None:
         self._meter = meter
         self._working = _power_by_load(curve, units * ONE)
         self._off_watts = off_watts
         self._busy = 0
+        # With ``_busy``, the integral of the load, as in TimeIntegral.
+        self._busy_shift = 0
         self.microwatts = 0
         self.turn(True)
 
@@ -63,6 +65,7 @@ class PowerDraw:
         Above full load, power does not rise.
         """
         self._busy = busy = self._busy + thousandths
+        self._busy_shift -= thousandths * self._meter.sim.now
         microwatts = self._by_load[busy]
         more = microwatts - self.microwatts
         if more:
@@ -75,6 +78,12 @@ class PowerDraw:
     def add_busy(self, duration_ns: int) -> None:
         """Add the energy that full load takes above idle for some time; for work of which :meth:`load` is not told."""
         self._meter.add((self._working[self._working.full] - self._working[0]) * duration_ns)
+        self._busy_shift += self._working.full * duration_ns
+
+    @property
+    def busy_ns(self) -> int:
+        """The integral of its load so far, as time at full load."""
+        return (self._busy_shift + self._busy * self._meter.sim.now) // self._working.full
 
     def share(self, thousandths: int, duration_ns: int) -> int:
         """The energy of a part of it for some time while all of it is busy, in femtojoules."""

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.pangu import metrics, move_metrics, stripe_metrics
+from feitian_sim.pangu import bottleneck_metrics, metrics, move_metrics, stripe_metrics
 from feitian_sim.pangu.batched import metrics as batched_metrics
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
@@ -45,5 +45,6 @@ PANGU = Subsystem(
         *stripe_metrics.METRICS,
         *survey_metrics.METRICS,
         *batched_metrics.METRICS,
+        *bottleneck_metrics.METRICS,
     ),
 )

@@ -31,6 +31,7 @@ from feitian_sim.pangu.observer.disk_use import DiskUse
 from feitian_sim.pangu.observer.ground_truth import GroundTruth
 from feitian_sim.pangu.observer.masters import Masters
 from feitian_sim.pangu.observer.open_work import OpenWork
+from feitian_sim.pangu.observer.repair_limit_monitor import RepairLimitMonitor
 from feitian_sim.pangu.observer.replica_witness import ReplicaWitness
 from feitian_sim.pangu.observer.risk import RiskObserver
 from feitian_sim.pangu.observer.short_chunks import ShortChunkSampling
@@ -81,6 +82,7 @@ class PanguCell:
         self.acknowledged = AcknowledgedWrites(self._dataset_extents)
         self._election = context.election(SERVICE, ELECTION, config.election.session)
         self.masters = Masters(self._master_servers(context.machines(MASTER_ROLE)))
+        self._repair_limits = RepairLimitMonitor(datacenter.network, self.masters, config)
         self.disk_use = DiskUse(datacenter.machines)
         self._active_master = ActiveMaster(sim, datacenter, self.masters, self.disk_use, config.heartbeat.every)
         beat = config.heartbeat
@@ -154,6 +156,7 @@ class PanguCell:
             identities=self._identities,
             on_turn=lambda: self.hearts.review(),
             before_decision=lambda: self._active_master.catch_up(),
+            after_decision=lambda: self._repair_limits.update(),
         )
         return [
             MasterServer(self._sim, datacenter, self._kuafu, machine, number, parts)

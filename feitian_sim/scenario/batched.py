@@ -65,6 +65,8 @@ class Outcome:
     disks: Column | None = None
     #: For each of ``losses``, the groups that were whole enough before it. A lost stripe may lose more chunks later.
     lost_groups: tuple[int, ...] = ()
+    #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
+    limit_durations_s: tuple[float, ...] = ()
 
     @property
     def lost_chunks(self) -> int:
@@ -244,5 +246,6 @@ def _outcome(
         unavailable_s=sum(span_ns for span_ns, groups in spans if groups) / SECOND,
         unavailable_group_s=sum(span_ns * groups for span_ns, groups in spans) / SECOND,
         repairs=repairs,
+        limit_durations_s=cell.scheduler.limit_durations_s(),
         disks=cell.table.arrays.disks if keep_table else None,
     )

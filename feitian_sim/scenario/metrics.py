@@ -9,6 +9,7 @@ from collections.abc import Iterable, Iterator
 from functools import cache
 
 from feitian_sim.faults import metrics as faults
+from feitian_sim.hardware import bottleneck_metrics
 from feitian_sim.hardware import metrics as hardware
 from feitian_sim.kernel.metric import STATISTICS, Metric, kind_of, without_kind
 from feitian_sim.kuafu import metrics as kuafu
@@ -88,8 +89,9 @@ class MetricTable:
 
 def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[Metric, ...]:
     """All metrics as they are declared: within each subsystem what matters most is first."""
+    of_hardware = (*hardware.METRICS, *bottleneck_metrics.METRICS)
     of_subsystems = [metric for one in subsystems for metric in one.metrics]
-    return (*hardware.METRICS, *kuafu.METRICS, *of_subsystems, *workloads.METRICS, *faults.METRICS)
+    return (*of_hardware, *kuafu.METRICS, *of_subsystems, *workloads.METRICS, *faults.METRICS)
 
 
 @cache

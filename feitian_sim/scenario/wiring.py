@@ -22,6 +22,7 @@ from feitian_sim.faults import wiring as faults
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.daemon import tell_roles
 from feitian_sim.hardware.machine_use import tell_installed
+from feitian_sim.hardware.utilization import Utilization
 from feitian_sim.kernel import (
     SECOND,
     EventRecorder,
@@ -112,6 +113,8 @@ class Platform:
     _huge_pages_at = EVENTS_BETWEEN
     # In the second phase of a check.
     _inspections: Inspections | None = None
+    # None in the batched model, whose copies the hardware does not see.
+    _utilization: Utilization | None = None
 
     def __init__(
         self,
@@ -135,6 +138,8 @@ class Platform:
         configs = scenario.configured()
         measured = any(one.reads_accounts for one in scenario.subsystems if one.name in configs)
         self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
+        self._utilization = Utilization(self.datacenter)
+        self.sim.final_probes.append(self._utilization.emit)
         self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs)
         self.authorizer = Authorizer(
             self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
@@ -324,6 +329,13 @@ class Platform:
         return not self.sim.ended_because
 
     def _run_until(self, time_ns: int) -> None:
+        warmup_ns = self._loaded.scenario.warmup
+        if self._utilization is not None and self.sim.now < warmup_ns <= time_ns:
+            self._run_inspected(warmup_ns)
+            self._utilization.reset()
+        self._run_inspected(time_ns)
+
+    def _run_inspected(self, time_ns: int) -> None:
         while self._inspections is not None and self._inspections.next_ns <= time_ns and not self.sim.ended_because:
             self.sim.run_until(self._inspections.next_ns)
             self._inspections.inspect()

@@ -15,6 +15,8 @@ from functools import cached_property, partial
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.experiments.bottleneck import Bottleneck
+from feitian_sim.experiments.durability.limits import binding_limit, detection_note
 from feitian_sim.experiments.durability.plain import plain_losses
 from feitian_sim.experiments.signals import raise_if_requested
 from feitian_sim.faults.cluster_names import machine_of, places
@@ -35,6 +37,7 @@ from feitian_sim.pangu.durability.table import PieceTable
 from feitian_sim.pangu.durability.verdict import FEWEST_EFFECTIVE, NAMES, Finding, best, judged, markov_mttdl_s
 from feitian_sim.pangu.durability.waits import Waits, measured_waits, stated_waits
 from feitian_sim.pangu.redundancy import LocalReconstruction
+from feitian_sim.pangu.repair_limits import LIMITS, NO_TARGET
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.batched import BatchedRuns, Outcome
@@ -100,6 +103,8 @@ class Assessment:
         self._spares = Spares(self.table, server_of, np.array(disk_bytes) * self.runs.layout.view.alive[server_of])
         # The share of the incidents that blocked repair causes, by the method that finds the largest.
         self._blocked_share = 0.0
+        # Of each probe, the time for which each limit of repair was binding.
+        self._probed_limits_s: list[tuple[float, ...]] = []
         if scenario.operations and self._spares.count < _FEW_SPARES:
             self.notes.append(
                 f"counting and failure biasing take the {self._spares.count} spare servers of the start for the whole "
@@ -187,6 +192,7 @@ class Assessment:
             outcome = self.runs.simulate(0, faults, min(self.horizon_ns, probe_ns), keep_repairs=True, table=table)
             if not outcome.open_repairs:
                 break
+        self._probed_limits_s.append(outcome.limit_durations_s)
         repairs = outcome.repairs
         assert repairs is not None
         groups, missing, times_ns = repairs
@@ -225,6 +231,34 @@ class Assessment:
         wanted = self.config.method
         answer = best(findings if wanted == "auto" else {key: one for key, one in findings.items() if key == wanted})
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
+
+    def bottleneck(self, method: Method | None) -> Bottleneck | None:
+        """After :meth:`verdict`: the limit that binds the repairs on which a method rests; None if none was simulated.
+
+        Plain simulation rests on the simulated runs, the other methods on the probes and on blocked repair.
+        """
+        if method != "plain" and self._blocked_share > 0.5:
+            return Bottleneck("replacement", self._blocked_share, "faults.replace_after")
+        of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
+        of_probes = binding_limit(self._probed_limits_s)
+        found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
+        is_replaced = any(source.effect == "loss" and source.mean_replace_s < math.inf for source in self.faults.sources)
+        if found is not None and found.key == LIMITS[NO_TARGET].key and is_replaced:
+            return Bottleneck("replacement", found.share, "faults.replace_after")
+        return found
+
+    def detection_notes(self) -> list[str]:
+        """After :meth:`verdict`: a note if the heartbeat timeout is most of the time at risk."""
+        assert self.scenario.pangu is not None
+        repaired = [outcome.recovery_mean_s for outcome in self.outcomes if outcome.repaired_pieces]
+        timeout_s, sources = self.scenario.pangu.heartbeat.timeout / SECOND, self.faults.sources
+        if self._probed_limits_s:
+            waits_s = [float(np.median(quantiles[0])) for quantiles in self.waits.quantiles_s]
+        elif repaired:
+            waits_s = [float(np.mean(repaired)) + timeout_s * (source.unit != "disk") for source in sources]
+        else:
+            return []
+        return detection_note(sources, waits_s, timeout_s)
 
     def _blocked_note(self) -> str:
         assert self._blocked is not None

@@ -10,7 +10,7 @@ import csv
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
@@ -112,6 +112,7 @@ def _variant(loaded: Loaded, label: str, target: float | None, tell: Callable[[s
         raise theirs from error
     methods = {method: _method(assessment, finding) for method, finding in verdict.findings.items()}
     answer = verdict.answer
+    bottleneck = assessment.bottleneck(None if answer is None else answer.method)
     of_losses = {} if answer is None else methods[answer.method]["figures"]
     of_runs = {
         name: _cell(amount, "layout" if amount.effective == math.inf else "plain")
@@ -127,7 +128,8 @@ def _variant(loaded: Loaded, label: str, target: float | None, tell: Callable[[s
         "figures": {**of_losses, **of_runs},
         "methods": methods,
         "reaches_target": None if target is None else _reaches(of_losses, answer, target),
-        "notes": assessment.notes,
+        "bottleneck": None if bottleneck is None else asdict(bottleneck),
+        "notes": [*assessment.notes, *assessment.detection_notes()],
     }
 
 

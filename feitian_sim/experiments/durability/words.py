@@ -84,7 +84,18 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
         ),
         ("  agrees with", *(_witnesses(one) for one in variants)),
     ]
-    return rows
+    return rows + _bottleneck_rows(variants)
+
+
+def _bottleneck_rows(variants: Sequence[Part]) -> list[tuple[str, ...]]:
+    """The limit that binds the repairs of each variant, with its share and its key; no rows if none has one."""
+    found = [variant.get("bottleneck") for variant in variants]
+    if not any(found):
+        return []
+    return [
+        ("repair limited by", *(f"{cell['resource']}, {100 * cell['share']:.0f} %" if cell else "-" for cell in found)),
+        ("  set by", *(cell["key"] if cell else "-" for cell in found)),
+    ]
 
 
 def samples_words(method: Part) -> str:

@@ -59,6 +59,8 @@ class LeaderTerm:
         self._tickets = 0
         self._queue: deque[int] = deque()
         self._busy = 0
+        machine = process.machine
+        self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.decisions_at_once, self._owner)
         self._flushing = False
         self._told_ready = False
         self._wake: Timer | None = None
@@ -121,6 +123,7 @@ class LeaderTerm:
                 continue
             message = call.message
             self._busy += 1
+            self._threads.change(1)
             cost_ns = config.message
             if isinstance(message, _DECIDING):
                 cost_ns = config.decision
@@ -130,6 +133,7 @@ class LeaderTerm:
 
     def _decide(self, ticket: int) -> None:
         self._busy -= 1
+        self._threads.change(-1)
         call, arrived_ns = self._calls[ticket]
         message = call.message
         self._note(type(message).__name__, self._sim.now - arrived_ns)

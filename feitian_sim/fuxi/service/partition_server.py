@@ -117,6 +117,8 @@ class PartitionServer:
         # Requests that were served, and go on when they have a thread again.
         self._begun: deque[tuple[int, Callable[[], object]]] = deque()
         self._free = plan.threads
+        name = f"{self._app}@{self._machine}#{self._worker}"
+        self._threads = context.machine.cpu.thread_pool(self._sim, "worker", name, plan.threads, self.owner)
 
     def start(self) -> None:
         """Ask for a lease."""
@@ -329,6 +331,7 @@ class PartitionServer:
         while self._begun and self._free:
             duration_ns, then = self._begun.popleft()
             self._free -= 1
+            self._threads.change(1)
             self._context.compute(duration_ns, self._went_on, then)
         while self._queue and self._free:
             one = self._queue.popleft()
@@ -340,6 +343,7 @@ class PartitionServer:
                 continue
             assert held.loaded is not None, "it is served"
             self._free -= 1
+            self._threads.change(1)
             self._context.compute(held.loaded.compute_ns(one.call.message), self._computed, one)
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
@@ -349,11 +353,13 @@ class PartitionServer:
 
     def _went_on(self, then: Callable[[], object]) -> None:
         self._free += 1
+        self._threads.change(-1)
         self._next()
         then()
 
     def _computed(self, one: _Pending) -> None:
         self._free += 1
+        self._threads.change(-1)
         if self._queue or self._begun:
             self._next()
         held = one.held

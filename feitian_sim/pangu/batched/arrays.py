@@ -44,14 +44,21 @@ GROUP, PIECE, TARGET = range(3)
 CHOICES = 6
 # A running copy has the first three, with a disk as its target, and some more.
 LANE, SOURCES, STARTED_NS, SIZE, CROSSING, LEFT, LINKS, READ = range(3, 11)
-COPY_COLUMNS = 11
+# The limit that binds it while no group waits for a slot, and while some do (:mod:`..repair_limits`).
+BOUND_BY, BOUND_BY_QUEUED = range(11, 13)
+COPY_COLUMNS = 13
 # Columns of a row of the log.
 LOG_LANE, LOG_GROUP, LOG_LEFT, LOG_QUEUED_NS, LOG_STARTED_NS, LOG_FIRST_NS, LOG_LAST_NS, LOG_PIECES, LOG_BYTES = range(9)
 LOG_COLUMNS = 9
 # Places in ``Copies.counts``.
 CLOCK_NS, HEAP, LOGGED, RETURNED, TICKETS, REFILLED_PIECES, REFILLED_BYTES = range(7)
 DISPATCH_NS, SOURCE_RULE, CORE_LINK, MERGES, NETWORK_LIMITS = range(7, 12)
-COPY_COUNTS = 12
+# The limit that links between switches count as. Until when ``limit_ns`` is up to date, what groups wait for since then,
+# and what they wait for while no repair runs.
+UPLINK_LIMIT, ACCOUNTED_NS, WAITS_FOR, IDLE_WAITS_FOR = range(12, 16)
+# Of the links of the copy that is starting: the longest time without other copies and with them, each with its limit.
+ALONE_NS, SLOWEST, SHARED_NS, BUSIEST = range(16, 20)
+COPY_COUNTS = 20
 # Values of ``SOURCE_RULE``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
 # In place of a ticket, for groups that keep theirs: they come back, or their delay may be over.
@@ -104,6 +111,9 @@ class Copies(NamedTuple):
     lanes: Ints
     #: Sum of the seconds from queue to end, by lane.
     waited_s: Floats
+    #: Running repairs by ``BOUND_BY`` and by ``BOUND_BY_QUEUED``, [2, limits]; the time for which each limit was binding.
+    bound: Ints
+    limit_ns: Floats
     #: The batch of each lane, [lanes, rows, TARGET + CHOICES].
     planned: Ints
     #: The running copies, [slots, COPY_COLUMNS], and the disks of their groups' pieces when they began, [slots, width].

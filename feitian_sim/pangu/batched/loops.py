@@ -15,6 +15,7 @@ from llvmlite import ir
 from numba import njit, types
 from numba.extending import intrinsic, overload
 
+from feitian_sim.pangu import repair_limits as limits
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched.arrays import Column, Copies, Floats, Ints, Numbers, Table
 from feitian_sim.pangu.placement.disks import position as disk_position
@@ -44,6 +45,7 @@ def _inlined(function: F) -> F:
 
 
 _disk_position = _inlined(disk_position)
+_copy_limits = _inlined(limits.copy_limits)
 
 
 # Prefetching. The groups of a disk lie anywhere in a table of gigabytes, so loops over them mostly wait for memory.
@@ -541,12 +543,13 @@ def _works(c: Copies, disk: int) -> bool:
 
 
 @_inlined
-def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int) -> int:
+def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: int) -> int:
     """Take a link for a copy that moves so many bytes over it, in ``alone_ns`` at its rate; returns how long it takes.
 
     It gets an equal share beside the others on the link, as far as they move bytes and are not being dispatched. It is
     not through before the link has carried the bytes of all before it, so no link carries more than it can. The head of a
-    disk also positions once for each piece, as for a bulk transfer of the explicit model.
+    disk also positions once for each piece, as for a bulk transfer of the explicit model. ``limit``: what the link counts
+    as if it is the copy's slowest or busiest.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
@@ -556,16 +559,20 @@ def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int) 
         (size_bytes + c.positioning_bytes[link]) * 1e9 / c.capacity[link],
     )
     c.taken_until_ns[link] = max(c.taken_until_ns[link], from_ns) + int(whole_ns)
-    in_turn_ns: int = c.taken_until_ns[link] - from_ns
+    takes_ns: int = c.taken_until_ns[link] - from_ns
     others = c.on_link[link]
     c.on_link[link] += 1
     c.links[row, c.running[row, a.LINKS]] = link
     c.running[row, a.LINKS] += 1
-    if (others + 1) * whole_ns <= alone_ns:
-        return in_turn_ns
-    # The solution of t = whole (1 + others t / (t + dispatch)).
-    half = ((others + 1) * whole_ns - dispatch_ns) / 2
-    return max(in_turn_ns, int(half + np.sqrt(half * half + whole_ns * dispatch_ns)))
+    if (others + 1) * whole_ns > alone_ns:
+        # The solution of t = whole (1 + others t / (t + dispatch)).
+        half = ((others + 1) * whole_ns - dispatch_ns) / 2
+        takes_ns = max(takes_ns, int(half + np.sqrt(half * half + whole_ns * dispatch_ns)))
+    if whole_ns > c.counts[a.ALONE_NS]:
+        c.counts[a.ALONE_NS], c.counts[a.SLOWEST] = int(whole_ns), limit
+    if takes_ns > c.counts[a.SHARED_NS]:
+        c.counts[a.SHARED_NS], c.counts[a.BUSIEST] = takes_ns, limit
+    return takes_ns
 
 
 @_inlined
@@ -581,7 +588,7 @@ def _uplink(c: Copies, rack: int, turn: int, direction: int) -> np.int32:
 
 @_inlined
 def _transfer(t: Table, c: Copies, row: int) -> int:
-    """Take the links of a copy that starts; returns how long its bytes take."""
+    """Take the links of a copy that starts, and note which limit binds it; returns how long its bytes take."""
     group, disk, size_bytes = c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.SIZE]
     target, read_bytes, crossing = t.server_of[disk], 0, 0
     for piece in range(_width(t)):
@@ -590,6 +597,9 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
         1, int(read_bytes * 8e9 / c.lanes[c.running[row, a.LANE], a.RATE_BPS])
     )
     c.running[row, a.LINKS] = 0
+    c.counts[a.ALONE_NS] = c.counts[a.SHARED_NS] = alone_ns
+    c.counts[a.SLOWEST] = c.counts[a.BUSIEST] = limits.RATE
+    disks, nics, uplinks = np.int64(limits.DISKS), np.int64(limits.NICS), c.counts[a.UPLINK_LIMIT]
     for piece in range(_width(t)):
         if c.running[row, a.SOURCES] >> piece & 1:
             source, piece_bytes = c.read_from[row, piece], _size(t, group, piece)
@@ -597,21 +607,39 @@ def _transfer(t: Table, c: Copies, row: int) -> int:
             is_far = c.rack[server] != c.rack[target]
             crossing += piece_bytes if is_far else 0
             for link in (c.disk_links[source, 0], c.disk_links[source, 2]):
-                takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns))
+                takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, disks))
             if c.counts[a.NETWORK_LIMITS]:
-                for link in (c.card_links[server, 0], _uplink(c, c.rack[server], group, 0) if is_far else np.int32(-1)):
-                    takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns))
+                uplink = _uplink(c, c.rack[server], group, 0) if is_far else np.int32(-1)
+                for link, limit in ((c.card_links[server, 0], nics), (uplink, uplinks)):
+                    takes_ns = max(takes_ns, _carry(c, row, link, piece_bytes, alone_ns, limit))
     c.running[row, a.CROSSING], c.running[row, a.READ] = crossing, read_bytes
     if c.counts[a.NETWORK_LIMITS]:
         core, uplink = np.int32(c.counts[a.CORE_LINK]), _uplink(c, c.rack[target], group, 1)
-        for link, carried_bytes in ((core, crossing), (uplink, crossing), (c.card_links[target, 1], read_bytes)):
+        for link, carried_bytes, limit in (
+            (core, crossing, np.int64(limits.CORE)),
+            (uplink, crossing, uplinks),
+            (c.card_links[target, 1], read_bytes, nics),
+        ):
             if carried_bytes:
-                takes_ns = max(takes_ns, _carry(c, row, link, carried_bytes, alone_ns))
+                takes_ns = max(takes_ns, _carry(c, row, link, carried_bytes, alone_ns, limit))
+    # A piece of a code is written when all its sources have been read.
+    is_serial = c.running[row, a.SOURCES] & c.running[row, a.SOURCES] - 1 != 0
+    read_ns, slowest, busiest = c.counts[a.ALONE_NS], c.counts[a.SLOWEST], c.counts[a.BUSIEST]
+    if is_serial:
+        c.counts[a.ALONE_NS] = 0
     write_ns = 0
     for link in (c.disk_links[disk, 1], c.disk_links[disk, 2]):
-        write_ns = max(write_ns, _carry(c, row, link, size_bytes, alone_ns))
-    # A piece of a code is written when all its sources have been read.
-    return takes_ns + write_ns if c.running[row, a.SOURCES] & c.running[row, a.SOURCES] - 1 else max(takes_ns, write_ns)
+        write_ns = max(write_ns, _carry(c, row, link, size_bytes, alone_ns, disks))
+    alone_ns = c.counts[a.ALONE_NS]
+    if is_serial:
+        slowest = disks if alone_ns > read_ns else slowest
+        busiest = disks if write_ns - alone_ns > takes_ns - read_ns else busiest
+        takes_ns, alone_ns = takes_ns + write_ns, alone_ns + read_ns
+    else:
+        takes_ns, slowest, busiest = max(takes_ns, write_ns), c.counts[a.SLOWEST], c.counts[a.BUSIEST]
+    bound_by = _copy_limits(c.counts[a.DISPATCH_NS], takes_ns, alone_ns, read_bytes, slowest, busiest)
+    c.running[row, a.BOUND_BY], c.running[row, a.BOUND_BY_QUEUED] = bound_by
+    return takes_ns
 
 
 @_inlined
@@ -621,6 +649,8 @@ def _use_slots(t: Table, c: Copies, row: int, by: int) -> None:
     c.reserved_bytes[disk] += by * c.running[row, a.SIZE]
     if lane == a.REPAIR:
         c.clones_in[t.server_of[disk]] += by
+        c.bound[0, c.running[row, a.BOUND_BY]] += by
+        c.bound[1, c.running[row, a.BOUND_BY_QUEUED]] += by
     else:
         c.taken[lane, t.server_of[disk]] += by
     for piece in range(_width(t)):
@@ -745,11 +775,12 @@ def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, _width(t) - _bits(lacking)
     for one in range(_width(t)):
         c.read_from[row, one] = t.disks[group, one]
+    takes_ns = _transfer(t, c, row)
     _use_slots(t, c, row, 1)
     _set_place(t, group, a.RUNNING)
     _prefetch_starts(t, c, lane, place)
     c.counts[a.HEAP] += 1
-    _rise(c, position, row, now_ns + c.counts[a.DISPATCH_NS] + _transfer(t, c, row))
+    _rise(c, position, row, now_ns + c.counts[a.DISPATCH_NS] + takes_ns)
     return _STARTED
 
 
@@ -853,8 +884,40 @@ def _dispatch(t: Table, c: Copies, lane: int) -> None:
 
 
 @_compiled
+def account(counts: Ints, bound: Ints, limit_ns: Floats, active: int) -> None:
+    """Add the time up to the clock to the limits that were binding, while ``active`` repairs ran."""
+    span_ns, waits_for = counts[a.CLOCK_NS] - counts[a.ACCOUNTED_NS], counts[a.WAITS_FOR]
+    counts[a.ACCOUNTED_NS] = counts[a.CLOCK_NS]
+    is_queued = waits_for != limits.NONE
+    if not active:
+        if is_queued:
+            limit_ns[waits_for] += span_ns
+    elif is_queued and bound[1, limits.SLOTS] == active:
+        limit_ns[waits_for] += span_ns
+    elif span_ns:
+        row, each_ns = 1 if is_queued else 0, span_ns / active
+        if is_queued:
+            limit_ns[waits_for] += each_ns * bound[1, limits.SLOTS]
+        for limit in range(limits.RATE, limits.NO_TARGET):
+            limit_ns[limit] += each_ns * bound[row, limit]
+
+
+@_inlined
+def _waits_for(c: Copies) -> int:
+    """What groups wait for, after all repairs that can start have started."""
+    active = c.lanes[a.REPAIR, a.ACTIVE]
+    if not active:
+        return int(c.counts[a.IDLE_WAITS_FOR])
+    is_planned = c.lanes[a.REPAIR, a.END] > c.lanes[a.REPAIR, a.NEXT]
+    if not (is_planned or c.lanes[a.REPAIR, a.WANTS_MORE] or c.counts[a.RETURNED]):
+        return limits.NONE
+    return limits.CLUSTER_SLOTS if active >= c.lanes[a.REPAIR, a.LIMIT] else limits.SERVER_SLOTS
+
+
+@_compiled
 def advance(t: Table, c: Copies, until_ns: int) -> int:
     """Start and end copies from the clock on, up to just before ``until_ns``. Returns why it has stopped."""
+    account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
     while True:
         for lane in range(len(c.lanes)):
             if c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT]:
@@ -863,9 +926,11 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
                 is_low = c.lanes[lane, a.END] - c.lanes[lane, a.NEXT] < _LOOK_AT_MOST
                 if wants_more and is_low and c.lanes[lane, a.ACTIVE] < c.lanes[lane, a.LIMIT]:
                     return lane
+        c.counts[a.WAITS_FOR] = _waits_for(c)
         if not c.counts[a.HEAP] or c.heap_ns[0] >= until_ns:
             return a.REACHED
         c.counts[a.CLOCK_NS] = max(c.counts[a.CLOCK_NS], c.heap_ns[0])
+        account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
         while c.counts[a.HEAP] and c.heap_ns[0] <= c.counts[a.CLOCK_NS]:
             is_log_full = 0 < len(c.log) <= c.counts[a.LOGGED]
             if is_log_full or not t.counts[a.FREE_PAGES] or c.counts[a.TICKETS] == len(c.ticket_ns):
@@ -878,6 +943,7 @@ def advance(t: Table, c: Copies, until_ns: int) -> int:
 @_compiled
 def abort(t: Table, c: Copies) -> None:
     """End the running copies that have lost a source or their target, or whose piece is back, without a result."""
+    account(c.counts, c.bound, c.limit_ns, c.lanes[a.REPAIR, a.ACTIVE])
     count, c.counts[a.HEAP] = c.counts[a.HEAP], 0
     for position in range(count):
         row, end_ns = c.heap_rows[position], c.heap_ns[position]

@@ -17,6 +17,7 @@ from feitian_sim.pangu.batched.facts import Audit, Health, MovedInBatch
 from feitian_sim.pangu.facts import CorruptionRepaired, Redundancy, Repair, RepairQueue, ServerDead, Shortage, Survival
 from feitian_sim.pangu.move_facts import Balance, ReplicaMoved
 from feitian_sim.pangu.observer.open_work import with_open_traffic
+from feitian_sim.pangu.repair_limits import emit_limits
 
 _WHY = {a.DRAIN: "drain", a.BALANCE: "balance"}
 
@@ -80,6 +81,7 @@ class Observer:
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes
         self._sim.emit(Audit(table.count(a.DESTROYED_BYTES), rebuilt_bytes, replaced_bytes, found.size_bytes, miscounted))
         self._sim.emit(Survival(self._chunks, table.count(a.LOST_CHUNKS), table.under_replicated_chunks()))
+        emit_limits(self._sim, cell.scheduler.limit_durations_s())
         cell.tell_use(np.arange(len(cell.disks)))
 
     def _tell_unfinished(self) -> None:

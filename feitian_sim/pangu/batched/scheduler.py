@@ -14,7 +14,8 @@ from collections.abc import Callable, Iterator
 import numpy as np
 
 from feitian_sim.hardware import DataCenter, Disk
-from feitian_sim.kernel import DAY, Simulation, Timer
+from feitian_sim.kernel import DAY, SECOND, Simulation, Timer
+from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.batched import arrays as a
 from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Copies, Ints, Numbers
@@ -72,6 +73,8 @@ class Scheduler:
         self._retry: Timer | None = None
         # Groups with a piece on every server that could take one. They wait for a server, a disk or a move, not a timer.
         self._blocked: list[Numbers] = []
+        # Whether the placement policy has found no target for some of the parked groups.
+        self._has_unplaced = False
         self._moved = 0
         self._wake: Timer | None = None
 
@@ -88,6 +91,25 @@ class Scheduler:
     def total(self, lane: int, column: int) -> int:
         """The value of a column of a lane."""
         return int(self.copies.lanes[lane, column])
+
+    def limit_durations_s(self) -> tuple[float, ...]:
+        """The time for which each of :data:`..repair_limits.LIMITS` has been binding so far."""
+        self._account()
+        return tuple((self.copies.limit_ns / SECOND).tolist())
+
+    def _account(self) -> None:
+        copies = self.copies
+        copies.counts[a.CLOCK_NS] = self.clock_ns
+        loops.account(copies.counts, copies.bound, copies.limit_ns, self.total(a.REPAIR, a.ACTIVE))
+
+    def _idle_waits_for(self) -> int:
+        """What groups wait for while no repair runs."""
+        by_place = self._table.arrays.by_place
+        if by_place[a.PARKED] and (self._blocked or self._has_unplaced):
+            return repair_limits.NO_TARGET
+        if by_place[a.DELAYED]:
+            return repair_limits.DELAY
+        return repair_limits.OTHER if by_place[a.PARKED] else repair_limits.NONE
 
     # Changes
 
@@ -176,7 +198,7 @@ class Scheduler:
             self._parked.append(groups)
 
     def _unpark(self) -> None:
-        self.copies.is_full[:] = False
+        self.copies.is_full[:] = self._has_unplaced = False
         parked, self._parked = self._parked, []
         for groups in reversed(parked):
             self._queue(groups, a.BACK, at_front=True)
@@ -235,6 +257,7 @@ class Scheduler:
                 targets[rows] = self._targets.for_repairs(holders[rows, :count], found[rows, 1], slots)
             has_none = targets[:, 0] < 0
             if has_none.any():
+                self._has_unplaced |= bool((has_none & is_possible).any())
                 loops.shift(self._table.arrays, groups[has_none], a.PLANNED, a.PARKED)
                 # Those whose server has returned need nothing.
                 is_whole = counts == self._table.scheme.width
@@ -284,6 +307,7 @@ class Scheduler:
             self._plan_repairs()
         while True:
             self.copies.lanes[a.REPAIR, a.WANTS_MORE] = any(self._queues)
+            self.copies.counts[a.IDLE_WAITS_FOR] = self._idle_waits_for()
             stopped = loops.advance(self._table.arrays, self.copies, until_ns)
             self._take_returned()
             if stopped == a.REACHED:
@@ -298,7 +322,10 @@ class Scheduler:
         self._end_run()
 
     def _end_run(self) -> None:
-        sim = self._sim
+        sim, counts = self._sim, self.copies.counts
+        if not self.total(a.REPAIR, a.ACTIVE) and (waits_for := self._idle_waits_for()) != counts[a.WAITS_FOR]:
+            self._account()
+            counts[a.WAITS_FOR] = waits_for
         if self._blocked and (moved := self.total(a.DRAIN, a.PIECES) + self.total(a.BALANCE, a.PIECES)) > self._moved:
             # Moves have freed space.
             self._parked, self._blocked, self._moved = self._parked + self._blocked, [], moved
@@ -356,6 +383,8 @@ def _copies(
     counts = np.zeros(a.COPY_COUNTS, dtype=np.int64)
     counts[a.TICKETS], counts[a.DISPATCH_NS] = 1, config.dispatch_cost
     counts[a.SOURCE_RULE], counts[a.CORE_LINK] = _SOURCE_RULES[config.source], pairs.get("core", [-1])[0]
+    counts[a.UPLINK_LIMIT] = repair_limits.FABRIC if network.topology.has_choice else repair_limits.UPLINKS
+    counts[a.WAITS_FOR] = repair_limits.NONE
     lanes = np.zeros((len(a.LANES), a.LANE_COLUMNS), dtype=np.int64)
     lanes[:, a.LIMIT] = 1, *(limits.per_cluster for limits in moves)
     lanes[:, a.RATE_BPS] = config.rate, *(limits.rate_bps for limits in moves)
@@ -366,6 +395,8 @@ def _copies(
         counts=counts,
         lanes=lanes,
         waited_s=np.zeros(len(a.LANES)),
+        bound=np.zeros((2, len(repair_limits.LIMITS)), dtype=np.int64),
+        limit_ns=np.zeros(len(repair_limits.LIMITS)),
         planned=np.empty((len(a.LANES), rows, a.TARGET + a.CHOICES), dtype=np.int64),
         running=np.empty((slots, a.COPY_COLUMNS), dtype=np.int64),
         read_from=np.empty((slots, table.scheme.width), dtype=np.int32),

@@ -38,6 +38,7 @@ class LeaderTerm:
         endpoint: Endpoint,
         address_of: Callable[[int], str],
         start_batch: StartBatch,
+        after_decision: Callable[[], object],
     ) -> None:
         self._sim = sim
         self.core = core
@@ -45,6 +46,7 @@ class LeaderTerm:
         self._endpoint = endpoint
         self._address_of = address_of
         self._start_batch = start_batch
+        self._after_decision = after_decision
         # It ends before its process does when another master is elected.
         self._owner = sim.owner(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
         self._owner.whole = endpoint.owner
@@ -81,6 +83,7 @@ class LeaderTerm:
 
         ``cause``: the command whose answer has led to the decision.
         """
+        self._after_decision()
         records = tuple([effect.record for effect in effects if effect.__class__ is Log])
         if records:
             self._log.append(records)

@@ -13,6 +13,7 @@ from collections.abc import Collection, Iterator, Sequence
 from typing import Any
 
 from feitian_sim.kernel import Stream, Unfinished
+from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.block_messages import CreateBlocks, KeepFile, OpenBlocks, OpenReplica, ReopenChunk
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import HotCopyMade, Repair, RepairFailed
@@ -324,6 +325,15 @@ class Master:
                 repairs[chunk] = min(since_ns, repairs.get(chunk, since_ns))
         for since_ns, chunks in Counter(repairs.values()).items():
             yield Unfinished(Repair.kind, "", "", since_ns, chunks)
+
+    def repair_state(self) -> tuple[int, int]:
+        """The clones or bundles in progress, and what other chunks wait for (:attr:`.RepairPlanner.waits_for`)."""
+        if self._bundler is not None and self._bundler.running_count:
+            return self._bundler.running_count, repair_limits.NONE
+        running, waits_for = self.context.repair.running_count, self.context.repair.waits_for
+        if self._retries and not running and waits_for == repair_limits.NONE:
+            return 0, repair_limits.OTHER
+        return running, waits_for
 
     def open_moves(self) -> Iterator[Unfinished]:
         """Moves, copies of hot chunks and stripes in progress, each with its start."""

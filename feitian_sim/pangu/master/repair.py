@@ -30,6 +30,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.kernel import Stream, record
+from feitian_sim.pangu import repair_limits
 from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.master.chunk_table import ChunkTable, Ints, Locations
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
@@ -41,6 +42,7 @@ from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 #: Waiting chunks that are looked at before the planner concludes that no slot fits any of them; and servers that are
 #: looked at for one that the placement allows.
 _LOOK_AT_MOST = 64
+_BEING_WRITTEN, _SOURCES_BUSY = "is being written", "all sources are busy"
 
 
 @record
@@ -117,6 +119,7 @@ class RepairPlanner:
         self._received = np.zeros(view.count, dtype=np.int64)
         #: Repairs that were put off, counted by reason.
         self.put_off: dict[str, int] = {}
+        self._last_put_off = ""
 
     @property
     def queued_count(self) -> int:
@@ -132,6 +135,21 @@ class RepairPlanner:
     def running_count(self) -> int:
         """Clones in progress."""
         return len(self._running)
+
+    @property
+    def waits_for(self) -> int:
+        """What chunks wait for once no more clones can start: one of :mod:`..repair_limits`, or its ``NONE``."""
+        if not self._waiting:
+            return repair_limits.NONE
+        is_queued = any(self._queues)
+        if self._running:
+            if not is_queued or self._last_put_off == _BEING_WRITTEN:
+                return repair_limits.NONE
+            is_full = len(self._running) >= self.limit_at_last_start
+            return repair_limits.CLUSTER_SLOTS if is_full else repair_limits.SERVER_SLOTS
+        if self._blocked or (is_queued and self._last_put_off not in ("", _BEING_WRITTEN, _SOURCES_BUSY)):
+            return repair_limits.NO_TARGET
+        return repair_limits.DELAY if self._delayed else repair_limits.OTHER
 
     @property
     def slots_used(self) -> int:
@@ -249,7 +267,7 @@ class RepairPlanner:
                 if may_repair(chunk):
                     clone = self._plan(chunk, now_ns)
                 else:
-                    self._defer("is being written")
+                    self._defer(_BEING_WRITTEN)
                 if clone is None and chunk not in self._blocked:
                     looked_at += 1
                     skipped.append(chunk)
@@ -333,7 +351,7 @@ class RepairPlanner:
         holders = self._locations.servers(chunk)
         source = self._source(chunk, holders)
         if source is None:
-            self._defer("all sources are busy")
+            self._defer(_SOURCES_BUSY)
             return None
         length_bytes = int(self._chunks.lengths[chunk])
         try:
@@ -363,7 +381,7 @@ class RepairPlanner:
         reads = stripes.reads(chunk, stripe, view.clones_out, full, self._tried.get(chunk, ()))
         if reads is None:
             self._awaited.update(dict.fromkeys(holders))
-            self._defer("all sources are busy")
+            self._defer(_SOURCES_BUSY)
             return None
         coming = (self._running[one].target for one in stripe.chunks if one in self._running)
         beside, length_bytes = tuple(dict.fromkeys((*holders, *coming))), int(self._chunks.lengths[chunk])
@@ -401,6 +419,7 @@ class RepairPlanner:
     def _take_slots(self, clone: Clone) -> Clone:
         self._running[clone.chunk] = clone
         self.limit_at_last_start = self.limit
+        self._last_put_off = ""
         for source in clone.sources:
             self._view.clones_out[source] += 1
         self._view.clones_in[clone.target] += 1
@@ -510,6 +529,7 @@ class RepairPlanner:
 
     def _defer(self, reason: str) -> None:
         self.put_off[reason] = self.put_off.get(reason, 0) + 1
+        self._last_put_off = reason
 
 
 def _emptiest(servers: Ints, used: npt.NDArray[np.float64]) -> list[int]:

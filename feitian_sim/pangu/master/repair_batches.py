@@ -46,6 +46,11 @@ class Bundler:
         # Chunks of running bundles: after a second failure they wait for the end of the first repair.
         self._busy: dict[int, None] = {}
 
+    @property
+    def running_count(self) -> int:
+        """Bundles in progress."""
+        return len(self._running)
+
     def plan(self, now_ns: int) -> tuple[list[Bundle], list[tuple[int, int]]]:
         """Bundles for the chunks that wait now, as far as clone slots are free.
 

@@ -90,7 +90,8 @@ class MasterParts:
     """Context that the masters of a cell share.
 
     ``origin``: the state before the first record. ``core_of(config, state, epoch, now)`` makes a deciding core.
-    ``on_turn()`` is called when a term has begun or ended, ``before_decision()`` before each request.
+    ``on_turn()`` is called when a term has begun or ended, ``before_decision()`` before each request,
+    ``after_decision()`` after each input of the core and at the end of a term.
     """
 
     config: PanguConfig
@@ -104,6 +105,7 @@ class MasterParts:
     identities: Identities
     on_turn: Callable[[], object]
     before_decision: Callable[[], object]
+    after_decision: Callable[[], object]
 
 
 class MasterServer(ElectedServer[LeaderTerm]):
@@ -220,7 +222,9 @@ class MasterServer(ElectedServer[LeaderTerm]):
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)
         log = CommitLog(self._log, self._follows)
-        self.term = LeaderTerm(self._sim, core, log, self.process.endpoint, parts.address_of, parts.start_batch)
+        self.term = LeaderTerm(
+            self._sim, core, log, self.process.endpoint, parts.address_of, parts.start_batch, parts.after_decision
+        )
         self._sim.emit(MasterReady(self.machine.name, self.records.count, self._sim.now - self._elected_ns, epoch))
         self.term.run(core.wake(self._sim.now))
         self.announce()
@@ -237,6 +241,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         """End what the term had under way."""
         term.end()
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
+        self._parts.after_decision()
         self._parts.on_turn()
 
     def _decide(self, term: LeaderTerm, call: IncomingCall) -> None:

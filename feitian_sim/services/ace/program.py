@@ -90,6 +90,7 @@ class ApplicationServer:
         self._steps = PageSteps(instance, endpoint, name, self._version.slower, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
         self._busy = 0
+        self._threads = instance.machine.cpu.thread_pool(self._sim, "application", name, config.threads, self._owner)
         self._waiting: deque[IncomingCall] = deque()
         self._is_closed = False
         self._closed_ns = 0
@@ -119,6 +120,7 @@ class ApplicationServer:
 
     def _begin(self, call: IncomingCall) -> None:
         self._busy += 1
+        self._threads.change(1)
         self._owner.process(self._carry_out(call))
 
     def _carry_out(self, call: IncomingCall) -> Generator[Any, Any, None]:
@@ -143,6 +145,7 @@ class ApplicationServer:
             sim.emit(PageOver(self._endpoint.address, visit.request))
         call.reply(m.Page(status, self._version.version, size_bytes))
         self._busy -= 1
+        self._threads.change(-1)
         self._next()
 
     def _next(self) -> None:

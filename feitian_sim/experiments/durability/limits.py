@@ -1,0 +1,42 @@
+"""What determines the time at risk in a study of durability: the binding limit of repair, and failure detection."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+
+import numpy as np
+
+from feitian_sim.experiments.bottleneck import Bottleneck, repair_bottleneck
+from feitian_sim.pangu.bottleneck_metrics import metric_id
+from feitian_sim.pangu.durability.sources import Source
+from feitian_sim.pangu.repair_limits import LIMITS
+
+
+def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
+    """The limit with the largest mean share over simulations, each given as the binding time of each of ``LIMITS``."""
+    shares = [np.array(row) / math.fsum(row) for row in durations_s if any(row)]
+    if not shares:
+        return None
+    means = np.round(np.mean(shares, axis=0), 4).tolist()
+    return repair_bottleneck({metric_id(limit): share for limit, share in zip(LIMITS, means, strict=True)})
+
+
+def detection_note(sources: Sequence[Source], waits_s: Sequence[float], timeout_s: float) -> list[str]:
+    """A note if detection is over half of the time for which lost pieces are missing; otherwise no note.
+
+    ``waits_s``: for each source, from a failure to the repair of a piece. A failed disk is reported at once.
+    """
+    detection_s = at_risk_s = 0.0
+    for source, wait_s in zip(sources, waits_s, strict=True):
+        if source.effect != "loss" or not math.isfinite(wait_s):
+            continue
+        taken = source.chance if source.taken is None else float(source.taken.sum() / source.sizes.sum())
+        # The expected number of times that a piece is lost to this source.
+        losses = float(source.strikes.sum()) * taken * float(np.mean(source.member >= 0))
+        at_risk_s += losses * wait_s
+        detection_s += losses * min(wait_s, timeout_s) * (source.unit != "disk")
+    if 2 * detection_s <= at_risk_s:
+        return []
+    share = 100 * detection_s / at_risk_s
+    return [f"detecting lost servers takes {share:.0f} % of the time at risk (pangu.heartbeat.timeout)"]

@@ -1,0 +1,33 @@
+"""Metrics of the busiest resource of each type (:mod:`.utilization`). They are absent from batched runs."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from feitian_sim.hardware.utilization import RESOURCE_TYPES, Busiest, ResourceType
+from feitian_sim.kernel.metric import Metric, Tables
+
+
+def metric_id(resource_type: ResourceType) -> str:
+    """The id of the metric of a type of resource."""
+    return f"hardware.busiest_{resource_type.name}_ratio"
+
+
+def _busy_ratio(resource_type: ResourceType, tables: Tables) -> float | None:
+    found: dict[str, float] = tables.lookup(Busiest.kind, "resource_type", "busy_ratio")
+    return found.get(resource_type.name)
+
+
+METRICS: tuple[Metric, ...] = tuple(
+    Metric(
+        metric_id(resource_type),
+        "ratio",
+        f"Utilisation of the busiest resource of this type: {resource_type.label} ({resource_type.key}). It is the busy "
+        "time, integrated over all work after the configured warm-up, over that time; of a link in its busier direction, "
+        f"of cores and threads the mean. {Busiest.kind} names the resource.",
+        partial(_busy_ratio, resource_type),
+        label=f"busiest {resource_type.label}",
+        category="share",
+    )
+    for resource_type in RESOURCE_TYPES
+)

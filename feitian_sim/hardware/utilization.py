@@ -1,0 +1,109 @@
+"""Utilisation: the share of the measured time for which each resource was busy, and the busiest one of each type.
+
+Busy time is integrated as the work is done, and read twice: at the end of the warm-up and at the end of the run.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from typing import TYPE_CHECKING, NamedTuple
+
+from feitian_sim.hardware.topology import CORE, NIC, RACK
+from feitian_sim.kernel import SECOND, Fact, fact
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware.datacenter import DataCenter
+
+
+class ResourceType(NamedTuple):
+    """A type of resource: its name in facts and metric ids, its label, and the scenario key that sets its capacity."""
+
+    name: str
+    label: str
+    key: str
+
+
+RESOURCE_TYPES = (
+    ResourceType("disk", "disk", "cluster.machine.disk"),
+    ResourceType("nic", "NIC", "cluster.machine.nic"),
+    ResourceType("uplink", "uplink", "cluster.network.uplink"),
+    ResourceType("core", "network core", "cluster.network.core"),
+    ResourceType("fabric", "fat-tree link", "cluster.network.link"),
+    ResourceType("client_nic", "client NIC", "cluster.clients.nic"),
+    ResourceType("client_uplink", "client uplink", "cluster.clients.uplink"),
+    ResourceType("cpu", "CPU", "cluster.machine.cores"),
+    ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message"),
+    ResourceType("scheduler", "scheduler", "fuxi.decisions_at_once"),
+    ResourceType("worker", "worker threads", "load.service.roles.threads"),
+    ResourceType("application", "app threads", "ace.applications.threads"),
+)
+
+
+@fact("hardware.busiest", canonical=False)
+class Busiest(Fact):
+    """At the end: the busiest resource of a type, and the share of the time after the warm-up for which it was busy."""
+
+    resource_type: str
+    resource: str
+    busy_ratio: float
+
+
+class Utilization:
+    """Finds the busiest resources of a data centre."""
+
+    def __init__(self, datacenter: DataCenter) -> None:
+        self._datacenter = datacenter
+        self._since_ns = 0
+        self._before_s: dict[tuple[str, str, int], float] = {}
+
+    def reset(self) -> None:
+        """Measure from now on: the warm-up is over."""
+        self._since_ns, self._before_s = self._datacenter.sim.now, self._busy_s()
+
+    def emit(self) -> None:
+        """Emit the busiest resource of each type that has done any work, if there is a subscriber."""
+        sim = self._datacenter.sim
+        if sim.now == self._since_ns or not sim.facts.wants(Busiest):
+            return
+        busiest: dict[str, tuple[float, str]] = {}
+        for (resource_type, name, channel), total_s in self._busy_s().items():
+            busy_s = total_s - self._before_s.get((resource_type, name, channel), 0.0)
+            if busy_s > busiest.get(resource_type, (0.0, ""))[0]:
+                busiest[resource_type] = busy_s, name
+        for resource_type, (busy_s, name) in busiest.items():
+            # A message or a disk request is counted when it is queued or starts, so the sum can exceed the time.
+            sim.emit(Busiest(resource_type, name, min(1.0, busy_s * SECOND / (sim.now - self._since_ns))))
+
+    def _busy_s(self) -> dict[tuple[str, str, int], float]:
+        """Busy seconds so far by type, name and channel, such as the direction of a link; per server of a pool."""
+        datacenter = self._datacenter
+        network, clients = datacenter.network, f"{datacenter.client_rack.name}/"
+        by_link = network.link_busy_now_s()
+        found: defaultdict[tuple[str, str, int], float] = defaultdict(float)
+        for machine in (*datacenter.machines, *datacenter.client_machines):
+            sent_ns, received_ns, thread_ns = network.messenger.busy_ns(machine)
+            if sent_ns or received_ns:
+                up, down = network.topology.pairs[f"{machine.name}/nic"]
+                by_link[up] += sent_ns / SECOND
+                by_link[down] += received_ns / SECOND
+                found["proxy", machine.name, 0] = thread_ns / SECOND
+            if machine.cpu.power is not None:
+                found["cpu", machine.name, 0] = machine.cpu.power.busy_ns / SECOND
+            for (resource_type, name), (threads, busy) in machine.cpu.thread_pools.items():
+                found[resource_type, name, 0] += busy.total / threads / SECOND
+            for disk in machine.disks:
+                bulk_s = max(by_link.get(link, 0.0) for link in (*disk.read_links, *disk.write_links))
+                if bulk_s or disk.queue_busy_ns:
+                    found["disk", disk.name, 0] = bulk_s + disk.queue_busy_ns / SECOND
+        types = {NIC: "nic", RACK: "uplink", CORE: "core"}
+        for link, busy_s in by_link.items():
+            link_type, name = types.get(network.links.classes[link]), network.links.names[link]
+            if link_type is None:
+                continue
+            if name.startswith(clients):
+                link_type = f"client_{link_type}"
+            elif link_type != "nic" and network.topology.has_choice:
+                link_type = "fabric"
+            name = name.removesuffix("/up").removesuffix("/down").removesuffix("/nic").removesuffix("/uplink")
+            found[link_type, name, link] = busy_s
+        return found

@@ -1,0 +1,129 @@
+"""Measures which limit binds repair in the explicit model, by the rule of :mod:`..repair_limits`.
+
+The master's decisions give the time in which repairs run with no chunk waiting, or with chunks waiting for slots of the
+cluster or of servers. Each of these three times is divided by the verdicts on the transfers that ran in it.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+from feitian_sim.hardware import topology
+from feitian_sim.hardware.flows import Flow
+from feitian_sim.hardware.network import Network
+from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.pangu import repair_limits as limits
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.observer.masters import Masters
+
+_STATES = (limits.NONE, limits.CLUSTER_SLOTS, limits.SERVER_SLOTS)
+
+
+class RepairLimitMonitor:
+    """Observer of the repairs of one cell. Its cost is constant for each decision and each transfer."""
+
+    def __init__(self, network: Network, masters: Masters, config: PanguConfig) -> None:
+        self._sim = network.sim
+        self._network = network
+        self._masters = masters
+        self._rate_bytes_per_s = config.repair.rate / 8
+        self._is_coded = config.code is not None
+        self._is_bundled = config.repair.bundle == "rack-pair" and not self._is_coded
+        # The rate of a bundle includes the dispatch cost.
+        self._dispatch_ns = 0 if self._is_bundled else config.repair.dispatch_cost
+        self._link_limits = {topology.NIC: limits.NICS, topology.RACK: limits.UPLINKS, topology.CORE: limits.CORE}
+        if network.topology.has_choice:
+            self._link_limits |= dict.fromkeys((topology.RACK, topology.CORE), limits.FABRIC)
+        # Since the last decision: the running repairs, and what chunks wait for.
+        self._since_ns = self._running = 0
+        self._waits_for = limits.NONE
+        # By what chunks waited for: the time without a running repair, the time with some, the part of the latter that a
+        # single repair accounts for, and the parts of all transfers by their limits.
+        self._idle_ns = [0] * len(limits.LIMITS)
+        self._busy_ns = dict.fromkeys(_STATES, 0)
+        self._each_ns = dict.fromkeys(_STATES, 0.0)
+        self._verdicts = {state: [0.0] * len(limits.LIMITS) for state in _STATES}
+        # Transfers in flight, each with ``_each_ns`` and the busy time of its links at its start; their bytes by link.
+        self._flows: dict[Flow, tuple[dict[int, float], dict[int, float]]] = {}
+        self._in_flight_bytes: defaultdict[int, int] = defaultdict(int)
+        network.observe_background(self)
+        self._sim.final_probes.append(self._emit)
+
+    def update(self) -> None:
+        """Call after each decision of a master, and when a term has begun or ended."""
+        self._account()
+        core = self._masters.core
+        self._running, self._waits_for = (0, limits.NONE) if core is None else core.repair_state()
+
+    def _account(self) -> None:
+        span_ns, self._since_ns = self._sim.now - self._since_ns, self._sim.now
+        if self._running:
+            self._busy_ns[self._waits_for] += span_ns
+            self._each_ns[self._waits_for] += span_ns / self._running
+        elif self._waits_for != limits.NONE:
+            self._idle_ns[self._waits_for] += span_ns
+
+    def began(self, flow: Flow) -> None:
+        """A background transfer has started. It is a repair if its target receives one: such a server joins no move."""
+        core = self._masters.core if self._running else None
+        if core is None or not (self._is_bundled or core.context.view.clones_in[flow.machines[-1].index]):
+            return
+        self._account()
+        busy_s = self._network.link_busy_s
+        self._flows[flow] = dict(self._each_ns), {link: busy_s.get(link, 0.0) for link in flow.path}
+        for link in flow.path:
+            self._in_flight_bytes[link] += flow.size_bytes
+
+    def ended(self, flow: Flow) -> None:
+        """A background transfer is about to end."""
+        if flow not in self._flows:
+            return
+        self._account()
+        each_ns, busy_s = self._flows.pop(flow)
+        for link in busy_s:
+            self._in_flight_bytes[link] -= flow.size_bytes
+        self._evaluate(flow, each_ns, busy_s)
+
+    def _evaluate(self, flow: Flow, each_ns: dict[int, float], busy_s: dict[int, float]) -> None:
+        """Add the verdict on a transfer. One that has not delivered all its bytes is extrapolated."""
+        links, carried_bytes, cap = self._network.links, flow.carried_bytes, flow.cap_bytes_per_s
+        if not carried_bytes:
+            return
+        transfer_s = (self._sim.now - flow.start_ns) / SECOND * flow.size_bytes / carried_bytes
+        # The reads that rebuild one piece share the rate limit, and the links into their target.
+        reads = max(1.0, self._rate_bytes_per_s / cap) if self._is_coded else 1.0
+        alone_s, slowest = flow.size_bytes / cap, limits.SLOTS if self._is_bundled else limits.RATE
+        # A transfer that was delayed although none of its links was busy has waited in the queue of a disk.
+        shared_s, busiest = transfer_s / 2, limits.DISKS
+        for link, before_s in busy_s.items():
+            capacity = links.capacity.item(link)
+            if not capacity:
+                continue
+            limit = self._link_limits.get(links.classes[link], limits.DISKS)
+            is_common = limit == limits.CORE or links.names[link].endswith("/down")
+            own_s = flow.size_bytes * (reads if is_common else 1.0) / capacity
+            if own_s > alone_s:
+                alone_s, slowest = own_s, limit
+            all_s = self._network.link_busy_s.get(link, 0.0) - before_s + self._in_flight_bytes[link] / capacity
+            if all_s > shared_s:
+                shared_s, busiest = all_s, limit
+        times_ns = transfer_s * SECOND, alone_s * SECOND
+        free, queued = limits.copy_limits(self._dispatch_ns, *times_ns, flow.size_bytes * reads, slowest, busiest)
+        for state, before_ns in each_ns.items():
+            limit = free if state == limits.NONE else state if queued == limits.SLOTS else queued
+            self._verdicts[state][limit] += self._each_ns[state] - before_ns
+
+    def _emit(self) -> None:
+        self._account()
+        for flow, (each_ns, busy_s) in self._flows.items():
+            self._evaluate(flow, each_ns, busy_s)
+        durations_ns = [float(idle_ns) for idle_ns in self._idle_ns]
+        for state, verdicts in self._verdicts.items():
+            total = plain_sum(verdicts)
+            if not total:
+                # No byte has moved yet.
+                durations_ns[limits.DISPATCH if state == limits.NONE else state] += self._busy_ns[state]
+            for limit, part in enumerate(verdicts if total else ()):
+                durations_ns[limit] += self._busy_ns[state] * part / total
+        limits.emit_limits(self._sim, [duration_ns / SECOND for duration_ns in durations_ns])

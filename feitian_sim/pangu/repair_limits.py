@@ -1,0 +1,88 @@
+"""The limits of repair, and the rule that decides which of them binds a copy. Both models use it.
+
+A limit binds if relaxing it would shorten the repair. While copies run, each accounts for an equal part of the time:
+
+- A copy that loses a quarter of its time to other transfers on a disk or link is bound by that disk or link. More slots
+  would only lengthen the queue there.
+- Otherwise, while other chunks wait for a slot, it is bound by the slots of the cluster if all are taken, else by those
+  of servers. If the transfer takes nearly all of a slot's time, doubling its speed gains as much as doubling the slots;
+  this tie goes to the rate limit, disk or link if that is unusually slow.
+- While no chunk waits, it is bound by the larger part of its own time: the dispatch cost or the transfer.
+
+While no copy runs, the time counts for the reason why the missing replicas wait.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from feitian_sim.kernel import SECOND, Fact, Simulation, fact
+
+
+class Limit(NamedTuple):
+    """A limit: its name in facts and metric ids, its label, and the scenario key that sets it (empty if none does)."""
+
+    name: str
+    label: str
+    key: str
+
+
+LIMITS = (
+    Limit("cluster_slots", "cluster slots", "pangu.repair.per_cluster"),
+    Limit("server_slots", "server slots", "pangu.repair.per_server"),
+    Limit("rate", "rate limit", "pangu.repair.rate"),
+    Limit("dispatch", "dispatch cost", "pangu.repair.dispatch_cost"),
+    Limit("disks", "disks", "cluster.machine.disk"),
+    Limit("nics", "NICs", "cluster.machine.nic"),
+    Limit("uplinks", "rack uplinks", "cluster.network.uplink"),
+    Limit("core", "network core", "cluster.network.core"),
+    Limit("fabric", "fat-tree links", "cluster.network.link"),
+    Limit("no_target", "no legal target", "cluster.racks"),
+    Limit("delay", "repair delay", "pangu.repair.delay"),
+    Limit("other", "other waits", ""),
+)
+#: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``OTHER``: a retry is due, no source can be
+#: read, or the chunk is being written.
+CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, NO_TARGET, DELAY, OTHER = range(12)
+#: No chunk waits.
+NONE = -1
+#: In the verdict on a copy: whichever slots are exhausted.
+SLOTS = CLUSTER_SLOTS
+
+#: Share of a copy's time. From here on, doubling a saturated link gains a third, and doubling the slots hardly more.
+_CONTENDED = 0.25
+#: Share of a copy's time. From here on, doubling the speed of its transfer gains more than half.
+_TRANSFER_DOMINATES = 0.7
+#: Half of the default of ``pangu.repair.rate``.
+_SLOW_BYTES_PER_S = 25e6
+
+
+def copy_limits(
+    dispatch_ns: float, transfer_ns: float, alone_ns: float, size_bytes: float, slowest: int, busiest: int
+) -> tuple[int, int]:
+    """The limit that binds a copy while no chunk waits for a slot, and while some do. numba compiles it, too.
+
+    The copy reads ``size_bytes`` in ``transfer_ns``. Without other transfers it would take ``alone_ns``, because of the
+    limit ``slowest``. ``busiest``: the limit at which it meets the most other transfers.
+    """
+    total_ns = dispatch_ns + transfer_ns
+    if transfer_ns - alone_ns >= _CONTENDED * total_ns:
+        return busiest, busiest
+    is_slow = transfer_ns >= _TRANSFER_DOMINATES * total_ns and size_bytes * 1e9 < _SLOW_BYTES_PER_S * alone_ns
+    return DISPATCH if dispatch_ns > transfer_ns else slowest, slowest if is_slow else SLOTS
+
+
+@fact("pangu.repair_limited", canonical=False)
+class RepairLimited(Fact):
+    """At the end: the time for which a limit was binding, while the master knew of replicas to repair."""
+
+    limit: str
+    duration_ns: int
+
+
+def emit_limits(sim: Simulation, durations_s: Iterable[float]) -> None:
+    """Emit the time of each of ``LIMITS`` that was binding at all."""
+    for limit, duration_s in zip(LIMITS, durations_s, strict=True):
+        if duration_s > 0:
+            sim.emit(RepairLimited(limit.name, round(duration_s * SECOND)))
