@@ -23,7 +23,7 @@ METRICS: tuple[Metric, ...] = tuple(
         metric_id(limit),
         "ratio",
         f"Share of the repair time, from detection on, in which this was the binding limit: {limit.label} "
-        f"({limit.key or 'for a retry, a readable source or the end of a write'}). A limit binds if relaxing it would "
+        f"({limit.key or 'for a readable source or the end of a write'}). A limit binds if relaxing it would "
         f"shorten the repair. The shares of all limits add up to 1 ({RepairLimited.kind}).",
         partial(_share, limit),
         label=f"repair bound by {limit.label}",

@@ -40,11 +40,13 @@ LIMITS = (
     Limit("fabric", "fat-tree links", "cluster.network.link"),
     Limit("no_target", "no legal target", "cluster.racks"),
     Limit("delay", "repair delay", "pangu.repair.delay"),
+    Limit("retries", "failed copies", "pangu.repair.retry_after"),
     Limit("other", "other waits", ""),
 )
-#: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``OTHER``: a retry is due, no source can be
-#: read, or the chunk is being written.
-CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, NO_TARGET, DELAY, OTHER = range(12)
+#: Indices into ``LIMITS``. Those before ``NO_TARGET`` bind running copies. ``RETRIES``: the pause after a failed
+#: copy. ``OTHER``: no source can be read, or the chunk is being written.
+CLUSTER_SLOTS, SERVER_SLOTS, RATE, DISPATCH, DISKS, NICS, UPLINKS, CORE, FABRIC, NO_TARGET = range(10)
+DELAY, RETRIES, OTHER = range(10, 13)
 #: No chunk waits.
 NONE = -1
 #: In the verdict on a copy: whichever slots are exhausted.

@@ -58,6 +58,7 @@ _NOTABLE = 0.01
 _FEW_SPARES = 8
 #: Group tables in memory at once: the first, the last, and that of a run.
 _TABLES = 3
+_REPLACE_AFTER = "faults.replace_after"
 
 
 @dataclass(frozen=True, slots=True)
@@ -238,13 +239,13 @@ class Assessment:
         Plain simulation rests on the simulated runs, the other methods on the probes and on blocked repair.
         """
         if method != "plain" and self._blocked_share > 0.5:
-            return Bottleneck("replacement", self._blocked_share, "faults.replace_after")
+            return Bottleneck("replacement", round(self._blocked_share, 4), _REPLACE_AFTER)
         of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
         of_probes = binding_limit(self._probed_limits_s)
         found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
         is_replaced = any(source.effect == "loss" and source.mean_replace_s < math.inf for source in self.faults.sources)
         if found is not None and found.key == LIMITS[NO_TARGET].key and is_replaced:
-            return Bottleneck("replacement", found.share, "faults.replace_after")
+            return Bottleneck("replacement", found.share, _REPLACE_AFTER)
         return found
 
     def detection_notes(self) -> list[str]:

@@ -332,7 +332,7 @@ class Master:
             return self._bundler.running_count, repair_limits.NONE
         running, waits_for = self.context.repair.running_count, self.context.repair.waits_for
         if self._retries and not running and waits_for == repair_limits.NONE:
-            return 0, repair_limits.OTHER
+            return 0, repair_limits.RETRIES
         return running, waits_for
 
     def open_moves(self) -> Iterator[Unfinished]:
