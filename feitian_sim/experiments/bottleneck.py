@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from feitian_sim.hardware import bottleneck_metrics as hardware
-from feitian_sim.hardware.utilization import RESOURCE_TYPES, Busiest
+from feitian_sim.hardware.facts import Busiest
+from feitian_sim.hardware.utilization import RESOURCE_TYPES
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.pangu import bottleneck_metrics as pangu
 from feitian_sim.pangu.repair_limits import LIMITS

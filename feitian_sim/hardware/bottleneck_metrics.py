@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from feitian_sim.hardware.utilization import RESOURCE_TYPES, Busiest, ResourceType
+from feitian_sim.hardware.facts import Busiest
+from feitian_sim.hardware.utilization import RESOURCE_TYPES, ResourceType
 from feitian_sim.kernel.metric import Metric, Tables
 
 

@@ -183,6 +183,15 @@ class MachineUse(Fact):
     card_received_bytes_per_s: float
 
 
+@fact("hardware.busiest", canonical=False)
+class Busiest(Fact):
+    """At the end: the busiest resource of a type, and the share of the time after the warm-up for which it was busy."""
+
+    resource_type: str
+    resource: str
+    busy_ratio: float
+
+
 @fact("hardware.traffic", canonical=False)
 class Traffic(Fact):
     """Bytes carried by all links of a class since the start: a sample."""

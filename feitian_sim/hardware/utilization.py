@@ -8,8 +8,9 @@ from __future__ import annotations
 from collections import defaultdict
 from typing import TYPE_CHECKING, NamedTuple
 
+from feitian_sim.hardware.facts import Busiest
 from feitian_sim.hardware.topology import CORE, NIC, RACK
-from feitian_sim.kernel import SECOND, Fact, fact
+from feitian_sim.kernel import SECOND
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.datacenter import DataCenter
@@ -37,15 +38,6 @@ RESOURCE_TYPES = (
     ResourceType("worker", "worker threads", "load.service.roles.threads"),
     ResourceType("application", "app threads", "ace.applications.threads"),
 )
-
-
-@fact("hardware.busiest", canonical=False)
-class Busiest(Fact):
-    """At the end: the busiest resource of a type, and the share of the time after the warm-up for which it was busy."""
-
-    resource_type: str
-    resource: str
-    busy_ratio: float
 
 
 class Utilization:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from functools import partial
 
 from feitian_sim.kernel.metric import Metric, Tables, ratio
-from feitian_sim.pangu.repair_limits import LIMITS, Limit, RepairLimited
+from feitian_sim.pangu.facts import RepairLimited
+from feitian_sim.pangu.repair_limits import LIMITS, Limit
 
 
 def metric_id(limit: Limit) -> str:

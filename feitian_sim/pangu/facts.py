@@ -71,6 +71,14 @@ class Repair(Fact):
     started_ns: int
 
 
+@fact("pangu.repair_limited", canonical=False)
+class RepairLimited(Fact):
+    """At the end: the time for which a limit was binding, while the master knew of replicas to repair."""
+
+    limit: str
+    duration_ns: int
+
+
 @fact("pangu.repair_failed")
 class RepairFailed(Fact):
     """A clone did not succeed; it is tried again elsewhere."""

@@ -17,7 +17,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import NamedTuple
 
-from feitian_sim.kernel import SECOND, Fact, Simulation, fact
+from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.pangu.facts import RepairLimited
 
 
 class Limit(NamedTuple):
@@ -73,14 +74,6 @@ def copy_limits(
         return busiest, busiest
     is_slow = transfer_ns >= _TRANSFER_DOMINATES * total_ns and size_bytes * 1e9 < _SLOW_BYTES_PER_S * alone_ns
     return DISPATCH if dispatch_ns > transfer_ns else slowest, slowest if is_slow else SLOTS
-
-
-@fact("pangu.repair_limited", canonical=False)
-class RepairLimited(Fact):
-    """At the end: the time for which a limit was binding, while the master knew of replicas to repair."""
-
-    limit: str
-    duration_ns: int
 
 
 def emit_limits(sim: Simulation, durations_s: Iterable[float]) -> None:

@@ -188,3 +188,16 @@ def test_durability_names_the_limit_of_each_variant(method: str) -> None:
     assert [variant["bottleneck"]["key"] for variant in document["variants"]] == [CLUSTER, SERVER]
     assert ("  set by", CLUSTER, SERVER) in table_rows(document)
     assert any("of the time at risk (pangu.heartbeat.timeout)" in line for line in remarks(document))
+
+
+@pytest.mark.slow
+def test_durability_names_the_wait_for_a_replacement() -> None:
+    """On three servers, a lost replica has no target for the 7 days until its server is replaced."""
+    overrides = (
+        "faults=[{kind: machine-loss, rate: 20%/year, replace_after: 7d, target: {role: pangu.chunkserver, mode: all}}]",
+        *("cluster.racks=3", "cluster.machines_per_rack=1", "pangu.dataset.bytes=1GiB", "pangu.heartbeat.timeout=15m"),
+        "durability={cycles: 2000, precision: 0.2}",
+    )
+    document = assessed(CASE, Options(overrides, runs=1))
+    assert document["variants"][0]["bottleneck"]["key"] == "faults.replace_after"
+    assert not any("heartbeat" in line for line in remarks(document))

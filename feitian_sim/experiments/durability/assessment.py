@@ -234,12 +234,14 @@ class Assessment:
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
 
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
-        """After :meth:`verdict`: the limit that binds the repairs on which a method rests; None if none was simulated.
+        """After :meth:`verdict`: the limit that binds the repairs on which a method rests; None if there were none.
 
         Plain simulation rests on the simulated runs, the other methods on the probes and on blocked repair.
         """
         if method != "plain" and self._blocked_share > 0.5:
             return Bottleneck("replacement", round(self._blocked_share, 4), _REPLACE_AFTER)
+        if self.config.repair is not None:
+            return Bottleneck("stated time", 1.0, "durability.repair.time")
         of_runs = binding_limit([outcome.limit_durations_s for outcome in self.outcomes])
         of_probes = binding_limit(self._probed_limits_s)
         found = (of_runs or of_probes) if method == "plain" else (of_probes or of_runs)
@@ -248,8 +250,11 @@ class Assessment:
             return Bottleneck("replacement", found.share, _REPLACE_AFTER)
         return found
 
-    def detection_notes(self) -> list[str]:
+    def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
         """After :meth:`verdict`: a note if the heartbeat timeout is most of the time at risk."""
+        if bottleneck is not None and bottleneck.key == _REPLACE_AFTER:
+            # The waits below leave that for a replacement out.
+            return []
         assert self.scenario.pangu is not None
         repaired = [outcome.recovery_mean_s for outcome in self.outcomes if outcome.repaired_pieces]
         timeout_s, sources = self.scenario.pangu.heartbeat.timeout / SECOND, self.faults.sources

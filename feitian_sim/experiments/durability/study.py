@@ -129,7 +129,7 @@ def _variant(loaded: Loaded, label: str, target: float | None, tell: Callable[[s
         "methods": methods,
         "reaches_target": None if target is None else _reaches(of_losses, answer, target),
         "bottleneck": None if bottleneck is None else asdict(bottleneck),
-        "notes": [*assessment.notes, *assessment.detection_notes()],
+        "notes": [*assessment.notes, *assessment.detection_notes(bottleneck)],
     }
 
 
