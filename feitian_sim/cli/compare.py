@@ -2,21 +2,32 @@
 
 from __future__ import annotations
 
-import math
+import shutil
+import sys
+import textwrap
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
-from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
+from feitian_sim.cli.output import print_json, print_table
 from feitian_sim.cli.progress import told_of_runs
 from feitian_sim.cli.summary import shown_path
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare import Compared
-    from feitian_sim.experiments.comparison import Cell, Comparison
-    from feitian_sim.experiments.metric_directions import Goal
+    from feitian_sim.experiments.comparison import Comparison
+    from feitian_sim.experiments.comparison_table import TableCell, TableRow
+
+#: The screen that the result should fit on.
+_LINES, _COLUMNS = 30, 100
+#: Labels of rows are wrapped, but to no fewer characters than this.
+_MIN_LABEL_WIDTH = 30
+#: Characters between two columns of a table.
+_GAP = 3
 
 
 @click.command("compare", short_help="Compare variants of a scenario under the same random draws.")
@@ -45,8 +56,9 @@ if TYPE_CHECKING:
 def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, ...], **given: Any) -> ExitCode:
     """Run every variant of FILE under the same failures and the same load, and compare them; or compare results DIR DIR.
 
-    Each cell has the mean over runs and its difference to the baseline in percent, with a 95 % interval. * marks the
-    best; a difference in brackets is not certain. `feitian explain METRIC` explains a number.
+    It prints which variants meet the expectations, which one to choose and at what price, and a table. Each cell has the
+    mean over runs and its difference to the baseline, in brackets if the 95 % interval includes zero. * marks a variant
+    that meets the expectations and is significantly better than all others. `feitian explain METRIC` explains a number.
     """
     from feitian_sim.experiments.compare import compare_results
     from feitian_sim.experiments.results import Results
@@ -120,89 +132,61 @@ def _share(text: str) -> float:
 
 
 def _say(comparison: Comparison, done: Compared | None, metrics: tuple[str, ...], as_json: bool) -> None:
-    from feitian_sim.experiments.metric_directions import goal_of
+    from feitian_sim.experiments.comparison_table import main_rows
 
+    if metrics:
+        comparison = replace(comparison, show=metrics)
     if as_json:
         print_json(_document(comparison, done))
         return
-    goals = [goal_of(metric) for metric in metrics] or list(comparison.goals)
-    columns = ("", *(f"{label} (baseline)" if label == comparison.baseline else label for label in comparison.labels))
-    rows = [row for goal in goals for row in _rows(comparison, goal)]
-    lost = {label: comparison.lost(label) for label in comparison.labels}
-    if not metrics and any(found is not None and found[0] for found in lost.values()):
-        rows.insert(0, ("runs with loss (95 % interval)", *(_lost_words(lost[label]) for label in comparison.labels)))
-    print_table(columns, rows[: LINES_MOST - 6], right=tuple(range(1, len(columns))))
-    runs = {len(comparison.runs[label]) for label in comparison.labels}
-    click.echo(
-        f"{'/'.join(map(str, sorted(runs)))} runs of each variant, paired; * best; a difference to "
-        f"{comparison.baseline} in brackets is not certain"
-    )
+    document = comparison.document({}, only_goals=True)
+    if metrics:
+        document["goals"] = [name for name in document["goals"] if name in comparison.shown_first]
+    width = min(_COLUMNS, shutil.get_terminal_size().columns) if sys.stdout.isatty() else _COLUMNS
+    head = [line for text in (comparison.question, *document["answer"]) for line in textwrap.wrap(text, width)]
+    foot = textwrap.wrap(_legend(comparison), width)
+    foot += [f"not measured: {name}" for name in comparison.shown_first if name not in comparison.metrics]
     if done is not None:
         directory = shown_path(done.swept.directory)
-        click.echo(f"Results  {directory}")
-        if any(path.name == "report.html" for path in done.swept.figures):
-            click.echo(f"Report   {directory}/report.html")
-        click.echo(f"digest {done.swept.digest}")
+        has_page = any(path.name == "report.html" for path in done.swept.figures)
+        foot += [f"Results  {directory}", *[f"Report   {directory}/report.html"] * has_page]
+        foot.append(f"digest {done.swept.digest}")
+    # An empty line and the two of the table's header.
+    room = _LINES - len(head) - len(foot) - 3
+    for count in range(room, 0, -1) if room > 0 else (1,):
+        lines = _table_lines(main_rows(document, count), comparison.labels, width)
+        if len(lines) <= room:
+            break
+    click.echo("\n".join((*head, "")))
+    print_table(("", *comparison.labels), lines, right=range(1, len(comparison.labels) + 1))
+    click.echo("\n".join(foot))
 
 
-def _rows(comparison: Comparison, goal: Goal) -> list[tuple[str, ...]]:
-    """A metric, and what is published of it, or follows from a closed form."""
-    reference = comparison.references.get(goal.metric)
-    if reference is None:
-        return [_row(comparison, goal)]
-    unit = comparison.units[goal.metric]
-    values = [reference.values.get(label) for label in comparison.labels]
-    shown = ("" if value is None else quantity(float(f"{value:.4g}"), unit) for value in values)
-    return [_row(comparison, goal), (f"  {reference.quantity}", *shown)]
+def _legend(comparison: Comparison) -> str:
+    counts = sorted({len(comparison.runs[label]) for label in comparison.labels})
+    runs = "1 run" if counts == [1] else f"Means of {'/'.join(map(str, counts))} paired runs"
+    return f"{runs}; % against {comparison.baseline}; [ ] not significant; * significantly best"
 
 
-def _row(comparison: Comparison, goal: Goal) -> tuple[str, ...]:
-    best = comparison.best(goal)
-    cells = [(label, comparison.cell(goal.metric, label)) for label in comparison.labels]
-    baseline = comparison.cell(goal.metric, comparison.baseline)
-    return (goal.short, *(_cell_words(cell, baseline, label in best) for label, cell in cells))
+def _table_lines(rows: Sequence[TableRow], labels: Sequence[str], width: int) -> list[tuple[str, ...]]:
+    """The lines of the table, with as much detail in the cells as the width allows; long labels are wrapped."""
+    longest = max((len(row.label) for row in rows), default=0)
+    # Which of its notes a cell of a metric, and one of an expectation, gets.
+    for of_metrics, of_others in ((0, 0), (0, 1), (1, 1), (1, None), (None, None)):
+        cells = [[_cell_text(cell, of_metrics if row.metric else of_others) for cell in row.cells] for row in rows]
+        left = width - sum(_GAP + max(map(len, column)) for column in zip(labels, *cells, strict=True))
+        if left >= (longest if of_metrics == 0 else min(longest, _MIN_LABEL_WIDTH)):
+            break
+    lines: list[tuple[str, ...]] = []
+    for row, texts in zip(rows, cells, strict=True):
+        first, *rest = textwrap.wrap(row.label, max(left, _MIN_LABEL_WIDTH), subsequent_indent="  ")
+        lines += [(first, *texts), *((line, *[""] * len(texts)) for line in rest)]
+    return lines
 
 
-def _cell_words(cell: Cell | None, baseline: Cell | None, is_best: bool) -> str:
-    from feitian_sim.kernel.metric import AtLeast
-
-    if cell is None:
-        return "-"
-    value = cell.estimate.value
-    rounded = float(f"{value:.4g}")
-    words = ("* " if is_best else "") + quantity(
-        AtLeast(rounded) if isinstance(value, AtLeast) else rounded, cell.estimate.unit
-    )
-    found = cell.difference
-    if found is None or baseline is None or not baseline.estimate.value:
-        return words
-    share = 100 / abs(baseline.estimate.value)
-    if found.low is None or found.high is None:
-        return f"{words} {share * found.value:+.3g} %"
-    if found.low == found.high:
-        return f"{words} {share * found.value:+.3g} %" if found.value else f"{words} ="
-    if not math.isfinite(found.low) or not math.isfinite(found.high):
-        is_low = math.isfinite(found.low)
-        text = f"{'above' if is_low else 'below'} {_signed(share * (found.low if is_low else found.high))} %"
-        return f"{words} {text}" if found.is_certain else f"{words} [{text}]"
-    low, high = share * (found.value - found.low), share * (found.high - found.value)
-    if max(low, high) < 1.5 * min(low, high):
-        text = f"{_signed(share * found.value)}±{_plain(max(low, high))} %"
-    else:
-        text = f"{_signed(share * found.value)} ({_signed(share * found.low)} to {_signed(share * found.high)}) %"
-    return f"{words} {text}" if found.is_certain else f"{words} [{text}]"
-
-
-def _signed(share: float) -> str:
-    return f"{share:+,.0f}" if abs(share) >= 100 else f"{float(f'{share:.3g}'):+.4g}" if abs(share) >= 0.001 else "+0"
-
-
-def _plain(share: float) -> str:
-    return f"{share:,.0f}" if share >= 100 else f"{share:.2g}" if share >= 0.001 else "0"
-
-
-def _lost_words(found: tuple[int, int, float, float] | None) -> str:
-    return "-" if found is None else f"{found[0]} of {found[1]} ({100 * found[2]:.3g} to {100 * found[3]:.3g} %)"
+def _cell_text(cell: TableCell, detail: int | None) -> str:
+    note = cell.notes[min(detail, len(cell.notes) - 1)] if cell.notes and detail is not None else ""
+    return f"{'* ' if cell.state == 'best' else ''}{cell.text} {note}".rstrip()
 
 
 def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
@@ -219,8 +203,8 @@ def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
         "seed": swept.seed,
         "digest": swept.digest,
         "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in swept.failed],
-        "expectations": [
-            {"axes": dict(failure.point.values), "run": failure.run, "text": failure.expectation, "ok": False}
+        "broken": [
+            {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
             | ({"expected": True} if failure.declared else {})
             for failure in swept.broken
         ],

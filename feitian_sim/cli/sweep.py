@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import textwrap
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -12,11 +14,16 @@ from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
 from feitian_sim.cli.progress import told_of_runs
 
 if TYPE_CHECKING:
+    from feitian_sim.experiments.manifest import RunRecord
     from feitian_sim.experiments.study import Point
+    from feitian_sim.experiments.summary import Verdict
     from feitian_sim.experiments.sweep import SweepOptions, Swept
 
 #: Number of metrics in the printed table; the figure shows more, summary.csv has all.
 _COLUMNS = 4
+#: The most points that are named for one missed expectation; --json and summary.json have all.
+_MAX_MISSES = 4
+_WIDTH = 100
 
 
 @click.command("sweep", short_help="Run a scenario at all combinations of the values on its axes.")
@@ -93,9 +100,16 @@ def answer(done: Swept, as_json: bool) -> ExitCode:
 
 def print_broken(done: Swept) -> None:
     """Print the expectations that did not hold, to standard error."""
+    runs: dict[tuple[str, str, str], list[int]] = {}
     for broken in done.broken:
         status = "did not hold" if broken.declared is None else "failed as expected"
-        click.echo(f"{status}: {' '.join(broken.point.overrides)} run {broken.run}: {broken.expectation}", err=True)
+        runs.setdefault((status, " ".join(broken.point.overrides), broken.expectation), []).append(broken.run)
+    for (status, label, expectation), numbers in runs.items():
+        click.echo(f"{status}: {label} {_which(numbers)}: {expectation}", err=True)
+
+
+def _which(runs: list[int]) -> str:
+    return f"run {runs[0]}" if len(runs) == 1 else f"{len(runs)} runs"
 
 
 def print_run_warnings(done: Swept) -> None:
@@ -105,8 +119,7 @@ def print_run_warnings(done: Swept) -> None:
         for warning in record.warnings:
             runs.setdefault((" ".join(point.overrides), warning), []).append(record.run)
     for (label, warning), numbers in runs.items():
-        which = f"run {numbers[0]}" if len(numbers) == 1 else f"{len(numbers)} runs"
-        click.echo(f"warning: {label} {which}: {warning}", err=True)
+        click.echo(f"warning: {label} {_which(numbers)}: {warning}", err=True)
 
 
 def warn_of(file: Path, options: SweepOptions) -> None:
@@ -166,6 +179,8 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
 
 def _document(done: Swept) -> dict[str, Any]:
     from feitian_sim.experiments.manifest import SCHEMA_VERSION
+    from feitian_sim.experiments.summary import expectation_row
+    from feitian_sim.experiments.sweep import verdicts_of
 
     return {
         "schema_version": SCHEMA_VERSION,
@@ -178,6 +193,11 @@ def _document(done: Swept) -> dict[str, Any]:
             for point, record in done.records
         ],
         "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in done.failed],
+        "expectations": [
+            {"axes": dict(point.values), **expectation_row(verdict)}
+            for point, verdicts in verdicts_of(done.study, done.found).items()
+            for verdict in verdicts
+        ],
         "broken": [
             {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
             | ({"expected": True} if failure.declared else {})
@@ -189,31 +209,68 @@ def _document(done: Swept) -> dict[str, Any]:
 
 
 def _print(done: Swept) -> None:
-    """Print the points, with the first of the metrics that the scenario asks about."""
+    """Print the question, where each expectation holds, and the first metrics that the scenario asks about."""
     from feitian_sim.experiments.summary import units_of
+    from feitian_sim.experiments.sweep import verdicts_of
     from feitian_sim.scenario.metrics import library
 
     shown = done.shown[:_COLUMNS]
     units = units_of(tuple(library()))
-    by_point: dict[Point, list[dict[str, float]]] = {}
-    for point, record in done.records:
-        by_point.setdefault(point, []).append(record.metrics)
+    verdicts = verdicts_of(done.study, done.found)
     rows = [
         (
             *(value for _, value in point.values),
-            *(_mean([one[name] for one in found if name in one], units[name]) for name in shown),
+            *(_cell(name, units[name], records, verdicts[point]) for name in shown),
         )
-        for point, found in by_point.items()
+        for point, records in done.found.by_point.items()
     ]
+    texts = (done.study.base.scenario.question or "", *_expectation_lines(verdicts))
+    head = [line for text in texts for line in textwrap.wrap(text, _WIDTH, subsequent_indent="  ")]
+    if head:
+        click.echo("\n".join((*head, "")))
     most = LINES_MOST - 5
-    print_table((*done.axes, *shown), rows[:most], right=tuple(range(len(done.axes), len(done.axes) + len(shown))))
+    columns = (*done.axes, *map(library().label, shown))
+    print_table(columns, rows[:most], right=range(len(done.axes), len(columns)))
     if len(rows) > most:
         click.echo(f"... {len(rows) - most} more points in summary.csv")
     click.echo(f"digest {done.digest}")
     click.echo(f"results in {done.directory}")
 
 
-def _mean(values: list[float], unit: str) -> str:
+def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]:
+    """For each expectation the points at which it does not hold, with the value and the runs; missed ones first."""
+    from feitian_sim.experiments.comparison_table import expectation_label, verdict_cell
+    from feitian_sim.experiments.summary import expectation_row
+    from feitian_sim.scenario.metrics import library
+
+    missed, met = [], []
+    for at_points in zip(*verdicts.values(), strict=True):
+        first = at_points[0]
+        name = expectation_label(first.text, first.metric, library().label(first.metric))
+        cells = {
+            point.label: verdict_cell(expectation_row(verdict))
+            for point, verdict in zip(verdicts, at_points, strict=True)
+            if not verdict.held
+        }
+        passed = f"PASS at {len(at_points) - len(cells)} of {len(at_points)} points"
+        if not cells:
+            met.append(f"{name}: {passed}")
+            continue
+        misses = [" ".join((cell.text, *cell.notes[:1], "at", label)) for label, cell in cells.items()]
+        more = [f"{len(misses) - _MAX_MISSES} more"] if len(misses) > _MAX_MISSES else []
+        missed.append(f"{name}: {'; '.join((*misses[:_MAX_MISSES], *more, passed))}")
+    return missed + met
+
+
+def _cell(name: str, unit: str, records: Sequence[RunRecord], verdicts: Sequence[Verdict]) -> str:
+    """The mean over the runs of a point, after the result of the expectations about it."""
     from feitian_sim.experiments.statistics import mean
 
-    return quantity(mean(values), unit) if values else "-"
+    values = [record.metrics[name] for record in records if name in record.metrics]
+    text = quantity(mean(values), unit) if values else "-"
+    own = [verdict for verdict in verdicts if verdict.metric == name]
+    if not own:
+        return text
+    if all(verdict.held for verdict in own):
+        return f"PASS {text}"
+    return f"{'FAILED' if any(verdict.runs_failed for verdict in own) else 'UNKNOWN'} {text}"

@@ -6,6 +6,7 @@ narrow enough for every variant; finished runs are kept.
 
 from __future__ import annotations
 
+import json
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -145,7 +146,20 @@ def compare_results(directories: Sequence[Path]) -> Comparison:
     if len({one.seed for one in results}) > 1:
         # Runs of different seeds are independent and are not paired.
         records = [(label, _renumbered(record, 10**6 * labels.index(label))) for label, record in records]
-    return comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
+    comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
+    return replace(comparison, verdicts={label: _verdicts(one) for label, one in zip(labels, results, strict=True)})
+
+
+def _verdicts(results: Results) -> list[summaries.Verdict]:
+    """The expectations of a stored result, as they were evaluated when it ran."""
+    rows = json.loads((results.directory / "summary.json").read_text(encoding="utf-8"))["expectations"]
+    return [
+        summaries.Verdict(
+            row["text"], row["metric"], row["ok"], summaries.measured(row), row["unit"], row["runs_held"],
+            row["runs_failed"], row["runs"],
+        )
+        for row in rows
+    ]  # fmt: skip
 
 
 def _labels(results: Sequence[Results]) -> list[str]:

@@ -53,7 +53,7 @@ class ComparisonResults:
 
     @property
     def plot(self) -> Any:
-        """The matplotlib Figures by name: ``.plot("pareto")``, ``"recovery-curves"``, ``"burst-curves"``."""
+        """The matplotlib Figures by name: ``.plot("pareto")``, ``"latency"``, ``"recovery-curves"`` and others."""
         self._kept.check_folder()
         return self._drawn
 

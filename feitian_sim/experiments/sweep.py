@@ -11,7 +11,7 @@ import fnmatch
 import shutil
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from time import monotonic
 from typing import Any
@@ -91,6 +91,14 @@ class Found:
     records: tuple[tuple[Point, RunRecord], ...]
     failed: tuple[Failed, ...]
     digest: str
+
+    @property
+    def by_point(self) -> dict[Point, list[RunRecord]]:
+        """The finished runs of each point that has any."""
+        by_point: dict[Point, list[RunRecord]] = {}
+        for point, record in self.records:
+            by_point.setdefault(point, []).append(record)
+        return by_point
 
 
 @dataclass(frozen=True, slots=True)
@@ -353,7 +361,17 @@ def compared(study: Study, found: Found) -> Comparison:
     labelled = [(point.label, record) for point, record in found.records]
     labels = [point.label for point in study.points]
     units = summaries.units_of(tuple(library()))
-    return comparison_of(labelled, labels, labels[study.baseline], units, _published(study))
+    return replace(
+        comparison_of(labelled, labels, labels[study.baseline], units, _published(study)),
+        verdicts={point.label: verdicts for point, verdicts in verdicts_of(study, found).items()},
+        question=study.base.scenario.question or "",
+        axes=tuple(study.axes),
+    )
+
+
+def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdict, ...]]:
+    """The result of each expectation at each point that has finished runs."""
+    return {point: summaries.judged(study.base.expectations, records) for point, records in found.by_point.items()}
 
 
 def _published(study: Study) -> dict[str, Reference]:
@@ -377,9 +395,6 @@ def _write_comparison(folder: Path, comparison: Comparison, definitions: Mapping
 
 def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any]:
     base, axes = study.base, study.axes
-    by_point: dict[Point, list[RunRecord]] = {}
-    for point, record in found.records:
-        by_point.setdefault(point, []).append(record)
     return {
         "schema_version": SCHEMA_VERSION,
         "scenario": base.scenario.name,
@@ -396,7 +411,7 @@ def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any
                 "metrics": [summaries.metric_row(one) for one in summaries.estimates(records, units)],
                 "expectations": [summaries.expectation_row(one) for one in summaries.judged(base.expectations, records)],
             }
-            for point, records in by_point.items()
+            for point, records in found.by_point.items()
         ],
         "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in found.failed],
     }

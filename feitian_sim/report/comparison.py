@@ -1,4 +1,4 @@
-"""Figures of a comparison: trade-offs between goals (Pareto front), recovery, loss against burst size, latency over time.
+"""Figures of a comparison: trade-offs between goals (Pareto front), latency, recovery, loss against burst size.
 
 They are drawn from the files of the comparison's folder: ``comparison.json`` and the facts of each run.
 """
@@ -6,10 +6,12 @@ They are drawn from the files of the comparison's folder: ``comparison.json`` an
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
+from textwrap import fill
 from types import MappingProxyType
 from typing import Any, Literal
 
@@ -22,46 +24,31 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import read_columns
 from feitian_sim.report.axis_units import Scale, run_time, scale_of
-from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Sheet
+from feitian_sim.report.figure_builder import PLAIN, RING, Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.figures import detection, service_operations
 from feitian_sim.report.figures.latency import Took, latency_panel, percentile_curves, percentile_windows, took_by
 from feitian_sim.report.figures.throughput import runs_words
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.series import Floats, Series
-from feitian_sim.report.style import COLUMN_IN, CYCLE, DOTTED, MARKERS, PAGE_IN, SOLID, Look, paper_style
+from feitian_sim.report.style import (
+    BLUE,
+    COLUMN_IN,
+    CYCLE,
+    DOTTED,
+    GREEN,
+    MARKERS,
+    PAGE_IN,
+    SOLID,
+    VERMILLION,
+    Look,
+    paper_style,
+)
 from feitian_sim.report.timeline import draw_timeline
 
-#: Pairs of goals for the Pareto front, by preference: the first ones that were measured and differ are shown.
-_PAIRS = (
-    ("dayu.rollout_s.max", "dayu.machines_hit_count"),
-    ("pangu.data_share_ratio", "pangu.repair_read_bytes"),
-    ("pangu.recovery_s.p95", "pangu.burst_loss_ratio"),
-    ("hardware.cross_rack_bytes", "pangu.two_rack_loss_ratio"),
-    ("pangu.usd_per_tb_year", "pangu.recovery_s.p95"),
-    ("pangu.layout_sd_ratio", "pangu.repair_write_latency_s.p99"),
-    ("pangu.write_latency_s.p99", "pangu.read_latency_s.p99"),
-    ("workloads.request_wait_s.mean", "workloads.request_response_s.mean"),
-)
-_NAMES = {
-    "dayu.rollout_s.max": "longest rollout",
-    "dayu.machines_hit_count": "machines with a bad version",
-    "pangu.data_share_ratio": "data of stored bytes",
-    "pangu.repair_read_bytes": "bytes read by repair",
-    "pangu.recovery_s.p95": "recovery, p95",
-    "pangu.burst_loss_ratio": "P(any loss) in a burst",
-    "hardware.cross_rack_bytes": "traffic between racks",
-    "pangu.two_rack_loss_ratio": "P(any loss), two racks",
-    "pangu.usd_per_tb_year": "cost of a usable TB and year",
-    "pangu.layout_sd_ratio": "imbalance, sd",
-    "pangu.repair_write_latency_s.p99": "write in repair, p99",
-    "pangu.write_latency_s.p99": "write, p99",
-    "pangu.read_latency_s.p99": "read, p99",
-    "workloads.request_wait_s.mean": "wait, mean",
-    "workloads.request_response_s.mean": "response, mean",
-}
-#: Of these goals more is better; of the others less.
-_HIGHER = ("pangu.data_share_ratio",)
+Part = Mapping[str, Any]
 _PANELS = 4
+#: Values of metrics that are the time for which a client waits.
+_LATENCY = re.compile(r"(latency|response|statement|completion)_s\.\w+$")
 #: The most variants for which latencies are drawn over time: each has two lines.
 _FEW_VARIANTS = 3
 #: Facts about the operations of tenants, and how many kinds of them are shown.
@@ -71,6 +58,8 @@ _KINDS = 2
 _ONLINE = ("append", "block-read", "block-write")
 #: Shorter repairs are drawn with this duration, so that a logarithmic axis can show them.
 _SHORTEST_S = 0.01
+#: The percentiles in the figure of latencies.
+_PERCENTILES = {"p50": Look(BLUE, marker="o"), "p95": Look(GREEN, marker="s"), "p99": Look(VERMILLION, marker="D")}
 
 
 @dataclass(frozen=True)
@@ -87,6 +76,8 @@ class Compared:
         except (OSError, ValueError) as error:
             raise EnvironmentRefusal(f"{self.folder} is not the folder of a comparison: {error}") from None
         assert isinstance(document, dict)
+        if "goals" not in document:
+            raise EnvironmentRefusal(f"{self.folder} was written by an older version: run the comparison again")
         return document
 
     @property
@@ -158,68 +149,150 @@ def _is_at(path: Path, folder: Path, axes: Mapping[str, str]) -> bool:
 
 def front(compared: Compared) -> Drawing | Omitted:
     """Pareto fronts: pairs of goals against each other; variants that no other beats in both are ringed."""
-    pairs = [pair for pair in _PAIRS if all(_differs(compared.values(metric)) for metric in pair)][:_PANELS]
+    pairs = _trade_offs(compared)
     if not pairs:
         return Omitted("no two goals were measured on which the variants differ")
     columns = min(2, len(pairs))
     sheet = Sheet([2.2] * -(-len(pairs) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
     with paper_style():
+        for label in compared.labels:
+            sheet.mark_series(label, compared.look(label))
         for across, up in pairs:
             _front_panel(sheet, compared, across, up)
         while sheet.has_room:
             sheet.leave_empty()
-    but = "".join(f" but that of {_NAMES[across]}" for across, _ in pairs if across in _HIGHER)
+    higher = [row["label"] for pair in pairs for row in pair if row["better"] == "higher"]
+    but = f" except {'; '.join(higher)}" if higher else ""
     return sheet.finish(
         "pareto",
         "Trade-offs between goals",
-        f"Each variant at its mean over runs, with 95 % intervals; less is better on every axis{but}. Ringed: no "
-        "other is better in one and at least as good in the other of the two. Hollow: a lower bound, as something had "
-        "not ended.",
+        f"Each variant at its mean over runs, with 95 % intervals; lower is better on every axis{but}. Ringed: no other "
+        "variant is better in one of the two and at least as good in the other. A variant that misses an expectation "
+        "or has unfinished work is never ringed. Hollow: a lower bound.",
     )
 
 
-def _front_panel(sheet: Sheet, compared: Compared, across: str, up: str) -> None:
-    xs, ys = compared.values(across), compared.values(up)
-    x_scale, y_scale = _scale(compared, across), _scale(compared, up)
-    panel = sheet.panel(f"{across} / {up}", x_scale, y_scale, _NAMES[up])
-    panel.least_named = 1000
-    costs = {label: (-x[0], -x[2], -x[1]) for label, x in xs.items()} if across in _HIGHER else xs
+def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
+    """Pairs of goals in which different variants lead, most important first; else the first two that differ."""
+    names = dict.fromkeys((*compared.document["cited"], *compared.document["goals"]))
+    rows = [row for name in names if (row := compared.row(name)) and row["better"] and _differs(compared.values(name))]
+    leader = {}
+    for row in rows:
+        costs = _costs(compared, row)
+        leader[row["name"]] = min(costs, key=costs.__getitem__)
+    pairs, left = [], list(rows)
+    while left and len(pairs) < _PANELS:
+        up = left.pop(0)
+        across = next((row for row in left if leader[row["name"]] != leader[up["name"]]), None)
+        if across is not None:
+            left.remove(across)
+            pairs.append((across, up))
+    return pairs or ([(rows[1], rows[0])] if len(rows) > 1 else [])
+
+
+def _costs(compared: Compared, row: Part) -> dict[str, float]:
+    """The mean of each variant, with the sign that makes lower better."""
+    sign = -1 if row["better"] == "higher" else 1
+    return {label: sign * mean for label, (mean, _, _) in compared.values(row["name"]).items()}
+
+
+def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
+    """The variants that no other dominates in two metrics, among those that meet the expectations and are no bounds."""
+    xs, ys = _costs(compared, across), _costs(compared, up)
+    eligible = [label for label in across["eligible"] if label in up["eligible"] and label in xs and label in ys]
+    points = {label: (xs[label], ys[label]) for label in eligible}
+    return [
+        label
+        for label, (x, y) in points.items()
+        if not any(other != (x, y) and other[0] <= x and other[1] <= y for other in points.values())
+    ]
+
+
+def _front_panel(sheet: Sheet, compared: Compared, across: Part, up: Part) -> None:
+    xs, ys = compared.values(across["name"]), compared.values(up["name"])
+    x_scale, y_scale = _scale(compared, across["name"]), _scale(compared, up["name"])
+    panel = sheet.panel(f"{across['name']} / {up['name']}", x_scale, y_scale, fill(up["label"], 30))
     both = [label for label in compared.labels if label in xs and label in ys]
+    optimal = pareto_optimal(compared, across, up)
     for label in both:
-        look = compared.look(label)
         x, y = np.array(xs[label]) / x_scale.factor, np.array(ys[label]) / y_scale.factor
-        container = panel.axes.errorbar(
-            x[0],
-            y[0],
-            xerr=[[max(0.0, x[0] - x[1])], [max(0.0, x[2] - x[0])]],
-            yerr=[[max(0.0, y[0] - y[1])], [max(0.0, y[2] - y[0])]],
-            color=look.colour,
-            marker=look.marker,
-            markersize=4,
-            linewidth=0.8,
-            linestyle="none",
-            markerfacecolor="none" if any(compared.is_at_least(one, label) for one in (across, up)) else look.colour,
-        )
-        sheet.mark(label, container.lines[0])
+        is_bound = any(compared.is_at_least(row["name"], label) for row in (across, up))
+        _point(panel, x, y, compared.look(label), is_bound)
         sheet.note(panel, label, Series(*(np.array([values[0]]) for values in (xs[label], ys[label]))))
-        if not any(_beats(costs, ys, other, label) for other in both):
-            panel.axes.plot(
-                x[0], y[0], marker="o", markersize=9, markerfacecolor="none", markeredgecolor="#555555", zorder=1
-            )
-    panel.axes.set_xlabel(f"{_NAMES[across]} ({x_scale.unit})" if x_scale.unit else _NAMES[across])
+        if label in optimal:
+            panel.axes.plot(x[0], y[0], linestyle="none", zorder=1, clip_on=False, **RING)
+            sheet.mark_ring()
+    panel.axes.set_xlabel(f"{across['label']} ({x_scale.unit})" if x_scale.unit else across["label"])
     panel.axes.margins(0.12)
-    _spread_out(panel.axes, "x", [xs[label][0] / x_scale.factor for label in both])
-    _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both])
+    if both:
+        _spread_out(panel.axes, "x", [xs[label][0] / x_scale.factor for label in both], across["unit"] == "s")
+        _spread_out(panel.axes, "y", [ys[label][0] / y_scale.factor for label in both], up["unit"] == "s")
 
 
-def _beats(
-    xs: Mapping[str, tuple[float, float, float]], ys: Mapping[str, tuple[float, float, float]], one: str, other: str
-) -> bool:
-    no_worse = xs[one][0] <= xs[other][0] and ys[one][0] <= ys[other][0]
-    return no_worse and (xs[one][0] < xs[other][0] or ys[one][0] < ys[other][0])
+def _point(panel: Panel, x: Floats, y: Floats, look: Look, is_bound: bool) -> None:
+    """A mean with its intervals; ``x`` and ``y`` are mean, low and high in the units of the axes."""
+    drawn = panel.axes.errorbar(
+        x[0],
+        y[0],
+        xerr=[[max(0.0, x[0] - x[1])], [max(0.0, x[2] - x[0])]],
+        yerr=[[max(0.0, y[0] - y[1])], [max(0.0, y[2] - y[0])]],
+        color=look.colour,
+        marker=look.marker,
+        markersize=4,
+        linewidth=0.8,
+        linestyle="none",
+        markerfacecolor="white" if is_bound else look.colour,
+    )
+    drawn.lines[0].set_clip_on(False)
+    if is_bound:
+        panel.sheet.mark_hollow()
 
 
-def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float]) -> None:
+def latency_percentiles(compared: Compared) -> Drawing | Omitted:
+    """The median and the tail of the most important latencies, with a row for each variant."""
+    names = [*compared.document["goals"], *(row["name"] for row in compared.document["metrics"])]
+    metrics = dict.fromkeys(name.rpartition(".")[0] for name in names if _LATENCY.search(name))
+    shown = [metric for metric in metrics if len(compared.values(f"{metric}.p99")) > 1][:_PANELS]
+    if not shown:
+        return Omitted("no latency was measured in two variants")
+    columns = min(2, len(shown))
+    height_in = 0.6 + 0.3 * len(compared.labels)
+    sheet = Sheet([height_in] * -(-len(shown) // columns), PAGE_IN if columns == 2 else COLUMN_IN, columns)
+    with paper_style():
+        for statistic, look in _PERCENTILES.items():
+            sheet.mark_series(statistic, look)
+        for metric in shown:
+            _latency_panel(sheet, compared, metric)
+        while sheet.has_room:
+            sheet.leave_empty()
+    return sheet.finish(
+        "latency",
+        "Latency of each variant",
+        "The median, the 95th and the 99th percentile over a whole run: means over runs, with 95 % intervals.",
+    )
+
+
+def _latency_panel(sheet: Sheet, compared: Compared, metric: str) -> None:
+    row = compared.row(f"{metric}.p99")
+    assert row is not None
+    scale = _scale(compared, row["name"])
+    panel = sheet.panel(metric, scale, Scale(1.0, ""), "")
+    means = []
+    for number, (statistic, look) in enumerate(_PERCENTILES.items()):
+        for label, values in compared.values(f"{metric}.{statistic}").items():
+            x, place = np.array(values), float(compared.labels.index(label))
+            y = np.full(3, place + 0.2 * (number - 1))
+            _point(panel, x / scale.factor, y, look, compared.is_at_least(f"{metric}.{statistic}", label))
+            sheet.note(panel, f"{label}, {statistic}", Series(x[:1], np.array([place]), x[1:2], x[2:]))
+            means.append(values[0] / scale.factor)
+    panel.axes.set_yticks(range(len(compared.labels)), compared.labels)
+    panel.axes.set_ylim(len(compared.labels) - 0.5, -0.5)
+    panel.axes.set_xlabel(f"{row['label'].removesuffix(', p99')} ({scale.unit})")
+    panel.axes.margins(x=0.08)
+    _spread_out(panel.axes, "x", means, from_zero=True)
+
+
+def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float], from_zero: bool) -> None:
     """Use a logarithmic axis where the variants differ by decades; leave room around the points in any case."""
     if min(values) > 0 and max(values) > 20 * min(values):
         getattr(axes, f"set_{which}scale")("log")
@@ -230,7 +303,9 @@ def _spread_out(axes: Axes, which: Literal["x", "y"], values: Sequence[float]) -
         # Intervals of quantities that cannot be negative may reach below zero; the axis does not.
         axes.locator_params(axis=which, nbins=5)
         low, high = getattr(axes, f"get_{which}lim")()
-        if low < 0 <= min(values):
+        if from_zero:
+            getattr(axes, f"set_{which}lim")(0.0, max(high, 1.08 * max(values)))
+        elif low < 0 <= min(values):
             getattr(axes, f"set_{which}lim")(min(0.0, -0.08 * max(values)), high)
 
 
@@ -400,6 +475,7 @@ def detection_of_variants(compared: Compared) -> Drawing | Omitted:
 FIGURES: Mapping[str, Callable[[Compared], Drawing | Omitted]] = MappingProxyType(
     {
         "pareto": front,
+        "latency": latency_percentiles,
         "recovery-curves": recovery_curves,
         "burst-curves": burst_curves,
         "latency-curves": latency_curves,

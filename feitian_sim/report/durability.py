@@ -14,10 +14,10 @@ from matplotlib.ticker import MaxNLocator
 from feitian_sim.experiments.durability.words import METHODS, answer_lines, cell_words, remarks, samples_words, table_rows
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.report.axis_units import Scale, scale_of
-from feitian_sim.report.figure_builder import Drawing, Omitted, Panel, Sheet
+from feitian_sim.report.figure_builder import RING, Drawing, Omitted, Panel, Sheet
 from feitian_sim.report.html import filled, shown_figure
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, TWIN_GREY, paper_style
+from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN, TWIN_GREY, Look, paper_style
 
 DOCUMENT = "durability.json"
 Part = Mapping[str, Any]
@@ -79,20 +79,22 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
         for label, own in ranks.items()
         if label not in bounds and not any(rank != own and rank[0] <= own[0] and rank[1] <= own[1] for rank in sure)
     )
-    ring: dict[str, Any] = {"marker": "o", "markersize": 9, "markerfacecolor": "none", "markeredgecolor": "#555555"}
-    panel.axes.plot(*np.array(front).reshape(-1, 2).T, color=TWIN_GREY, linewidth=0.7, drawstyle="steps-post", **ring)
+    panel.axes.plot(*np.array(front).reshape(-1, 2).T, color=TWIN_GREY, linewidth=0.7, drawstyle="steps-post", **RING)
     for number, one in enumerate(variants):
         if one["label"] not in known:
             continue
         (x, y), colour = known[one["label"]], CYCLE[number % len(CYCLE)].colour
         sheet.note(panel, one["label"], Series(x[:1], y[:1], y[1:2], y[2:]))
         x = x / x_scale.factor
-        drawn = panel.axes.errorbar(
+        panel.axes.errorbar(
             x[0], y[0], xerr=abs(x[1:, np.newaxis] - x[0]), yerr=abs(y[1:, np.newaxis] - y[0]), color=colour,
             marker=MARKERS[number % len(MARKERS)], markersize=4, linewidth=0.8, linestyle="none", zorder=3,
             markerfacecolor="none" if one["left_out"] else colour,
         )  # fmt: skip
-        sheet.mark(one["label"], drawn.lines[0])
+        sheet.mark_series(one["label"], Look(colour, marker=MARKERS[number % len(MARKERS)]))
+    sheet.mark_ring()
+    if bounds:
+        sheet.mark_hollow("hollow: only a bound")
     panel.axes.set_xlabel(
         "USD per usable TB and year" if across == _USD else f"read by repair in a year ({x_scale.unit})"
     )
@@ -102,6 +104,8 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
     else:
         panel.axes.yaxis.set_major_locator(MaxNLocator(nbins=6, steps=[1, 2, 5, 10]))
     panel.axes.margins(0.1)
+    if up == _ANY and panel.axes.get_ylim()[1] > 1:
+        panel.axes.set_ylim(top=1)
     return panel
 
 
@@ -126,6 +130,8 @@ def methods(document: Part) -> Drawing | Omitted:
                 panel.axes.errorbar(x[0], y, xerr=abs(x[1:, np.newaxis] - x[0]), lw=0.8, markerfacecolor=face, **look)
                 sheet.note(panel, f"{one['label']}: {name}", Series(np.array([row]), x[:1], x[1:2], x[2:]))
                 sheet.mark(name, Line2D([], [], **look))
+                if face == "none":
+                    sheet.mark_hollow()
         panel.axes.set_yticks(range(len(variants)), [one["label"] for one in variants])
         panel.axes.set_ylim(len(variants) - 0.5, -0.5)
         panel.axes.set_xlim(0, min(4.0, panel.axes.get_xlim()[1]))

@@ -20,13 +20,14 @@ from matplotlib.artist import Artist
 from matplotlib.axes import Axes
 from matplotlib.figure import Figure
 from matplotlib.font_manager import FontProperties
+from matplotlib.lines import Line2D
 from matplotlib.textpath import text_to_path
 from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator
 
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.series import Series
-from feitian_sim.report.style import COLUMN_IN, DRAWN, Look, image, paper_style
+from feitian_sim.report.style import COLUMN_IN, DRAWN, MARK_GREY, Look, image, paper_style
 
 #: Height of one row of a legend.
 _LEGEND_ROW_IN = 0.135
@@ -37,6 +38,10 @@ MARK_ROW_POINTS = 4.5
 
 #: Ticks of a logarithmic axis as plain numbers: 0.01, 1, 1000.
 PLAIN = FuncFormatter(lambda value, _: f"{value:g}")
+
+#: The marker around a point on a Pareto front.
+RING: Mapping[str, Any] = {"marker": "o", "markersize": 9, "markerfacecolor": "none", "markeredgecolor": "#555555"}
+_TIME_UNITS = ("µs", "ms", "s", "min", "h", "d")
 
 CSV_HEADER = ("panel", "series", "x", "x_unit", "y", "y_unit", "low", "high")
 Row = tuple[str, str, float, str, float | None, str, float | None, float | None]
@@ -142,6 +147,7 @@ class Panel:
             [x / self.x_scale.factor], [y / self.y_scale.factor], color=colour, clip_on=False, zorder=4, **look
         )
         self.entries.setdefault(label, mark)
+        self.least_named = 1
         self.sheet.note(self, label, Series(np.array([x]), np.array([y])))
 
     def counts_by_decade(self, largest: float) -> None:
@@ -153,6 +159,25 @@ class Panel:
         self.axes.yaxis.set_major_formatter(FuncFormatter(lambda value, _: short_count(value)))
         self.axes.yaxis.set_minor_locator(FixedLocator(decades))
         self.axes.set_ylim(0, 1.6 * max(1.0, largest))
+
+    def limit_axes(self, rows: Sequence[Row]) -> None:
+        """End an axis of shares at 100 % unless a value in ``rows`` is larger; start a linear axis of durations at 0."""
+        axes = self.axes
+        if self.y_scale.unit in _TIME_UNITS and axes.get_yscale() == "linear" and axes.get_ylim()[0] > 0:
+            axes.set_ylim(bottom=0)
+        is_cut = False
+        if self.x_scale.unit == "%" and axes.get_xlim()[1] > 100 and not any(row[2] > 1 + 1e-9 for row in rows):
+            axes.set_xlim(right=100)
+            is_cut = True
+        if self.y_scale.unit == "%" and axes.get_ylim()[1] > 100 and not any((row[4] or 0) > 1 + 1e-9 for row in rows):
+            axes.set_ylim(top=100)
+            is_cut = True
+        for line in axes.lines if is_cut else ():
+            # A point or a line at 100 % is drawn whole.
+            (left, right), (bottom, top) = sorted(axes.get_xlim()), sorted(axes.get_ylim())
+            x, y = np.asarray(line.get_xydata(), dtype=np.float64).T
+            if not np.any((x < left) | (x > right) | (y < bottom) | (y > top + 1e-6)):
+                line.set_clip_on(False)
 
     def legend(self, lift_points: float) -> int:
         """Draw the legend so far above the panel; returns the number of its rows."""
@@ -211,6 +236,18 @@ class Sheet:
         """Name a fault window or a phase in the legend below the panels; a label appears once."""
         self._marks.setdefault(label, artist)
 
+    def mark_hollow(self, label: str = "hollow: lower bound") -> None:
+        """Explain hollow markers in the legend."""
+        self.mark(label, Line2D([], [], color=MARK_GREY, ls="none", marker="o", markersize=4, markerfacecolor="white"))
+
+    def mark_ring(self) -> None:
+        """Explain the rings of a Pareto front in the legend."""
+        self.mark("Pareto-optimal", Line2D([], [], linestyle="none", **{**RING, "markersize": 7}))
+
+    def mark_series(self, label: str, look: Look) -> None:
+        """Name a series of points in the legend, with a filled marker even if some of its points are hollow."""
+        self.mark(label, Line2D([], [], color=look.colour, linestyle="none", marker=look.marker, markersize=4))
+
     def note(self, panel: Panel, label: str, series: Series) -> None:
         """Record the data of a series."""
         empty: list[float | None] = [None] * len(series.x)
@@ -227,6 +264,8 @@ class Sheet:
     def finish(self, name: str, title: str, caption: str) -> Drawing:
         """Place the legends outside the axes, where they cover no data, and make room for them."""
         with paper_style():
+            for panel in self.panels:
+                panel.limit_axes([row for row in self._rows if row[0] == panel.name])
             marks_points = 1.0 + MARK_ROW_POINTS * self.mark_rows if self.mark_rows else 0.0
             rows = [panel.legend(2 + marks_points * (panel is self.panels[0])) for panel in self.panels]
             if self._marks:

@@ -6,10 +6,14 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
+from feitian_sim.experiments.asked import part_of
 from feitian_sim.report.figure_builder import Drawing, Omitted
-from feitian_sim.report.figures import FIGURES
+from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.style import COLUMN_IN, DRAWN
+
+#: A subsystem that the scenario asks about gets this many figures in before the first of any other.
+_HEAD_START = 4
 
 
 @dataclass(frozen=True)
@@ -34,3 +38,19 @@ def gallery(evidence: Evidence, width_in: float = COLUMN_IN, twin: bool = True) 
         else:
             drawings.append(drawn)
     return Gallery(tuple(drawings), omitted)
+
+
+def by_relevance(drawings: Sequence[Drawing], evidence: Evidence) -> list[Drawing]:
+    """The drawings, most relevant first: the incident by layer, then the subsystems that the scenario asks about.
+
+    Those are the ones that ``show:`` and ``expect:`` name. Subsystems take turns, so that one does not fill the page.
+    """
+    names = (*(evidence.scenario.get("show") or ()), *(expectation.text for expectation in evidence.expectations))
+    focus = {"faults", *(part_of(name.strip()) for name in names)}
+    drawn = {drawing.name for drawing in drawings}
+    rank = {
+        name: (turn + (0 if subject in focus else _HEAD_START), place)
+        for place, (subject, figures) in enumerate(SUBJECTS.items())
+        for turn, name in enumerate(name for name in figures if name in drawn)
+    }
+    return sorted(drawings, key=lambda drawing: rank[drawing.name])

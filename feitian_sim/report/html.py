@@ -14,12 +14,14 @@ from typing import Any
 
 from feitian_sim.experiments.answer import text as answer_text
 from feitian_sim.experiments.answer.phases import phases
+from feitian_sim.experiments.asked import part_of
 from feitian_sim.experiments.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
-from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
+from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
-from feitian_sim.report.gallery import Gallery
+from feitian_sim.report.gallery import Gallery, by_relevance
 from feitian_sim.report.number_format import interval_text
 from feitian_sim.report.run_data import Evidence, Quantity
+from feitian_sim.report.style import COLUMN_IN
 from feitian_sim.scenario.metrics import library
 
 #: Manifest entries that describe the environment in which the results were made.
@@ -47,7 +49,7 @@ def page(evidence: Evidence, shown: Gallery) -> str:
         opening=_opening(evidence),
         phases=_phase_rows(evidence),
         rollouts=_rollout_rows(evidence),
-        figures=[shown_figure(drawing) for drawing in shown.drawings],
+        figures=[shown_figure(drawing) for drawing in by_relevance(shown.drawings, evidence)],
         omitted=shown.omitted,
         duration=format_seconds(evidence.duration_s),
         warmup=format_seconds(evidence.warmup_s) if evidence.warmup_s else "",
@@ -92,20 +94,22 @@ def shown_figure(drawing: Drawing) -> dict[str, Any]:
 
     # matplotlib draws the SVG and escapes every text in it, so it is safe in the page.
     svg = Markup(inline_svg(drawing))
-    return {"name": drawing.name, "title": drawing.title, "caption": drawing.caption, "svg": svg}
+    is_wide = drawing.get_figwidth() > 1.5 * COLUMN_IN
+    return {"name": drawing.name, "title": drawing.title, "caption": drawing.caption, "svg": svg, "is_wide": is_wide}
 
 
 def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
     """A row for each value; a definition that the statistics of one metric share is shown once, in the first row."""
     rows = []
-    for definition, group in groupby(quantities, key=lambda quantity: quantity.definition):
+    for (_, definition), group in groupby(quantities, key=lambda row: (part_of(row.metric), row.definition)):
         members = list(group)
         for number, quantity in enumerate(members):
             rows.append(
                 {
                     "metric": quantity.metric,
-                    "value": format_number(quantity.value),
-                    "unit": quantity.unit,
+                    "subsystem": part_of(quantity.metric),
+                    "label": library().label(quantity.metric),
+                    "value": format_quantity(quantity.value, quantity.unit),
                     "interval": interval_text(quantity),
                     "definition": definition,
                     "span": 0 if number else len(members),

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.kernel.number_format import format_number
+from feitian_sim.kernel.number_format import format_quantity
 from feitian_sim.report.run_data import Quantity
 
 
@@ -11,4 +11,4 @@ def interval_text(quantity: Quantity) -> str:
     if quantity.interval is None:
         return "one run" if quantity.runs < 2 else "–"
     low, high = quantity.interval
-    return f"{format_number(low)} … {'?' if high is None else format_number(high)}"
+    return f"{format_quantity(low, quantity.unit)} to {'?' if high is None else format_quantity(high, quantity.unit)}"

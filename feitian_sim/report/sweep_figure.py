@@ -17,19 +17,17 @@ import numpy as np
 from matplotlib.lines import Line2D
 from matplotlib.ticker import FixedLocator, FuncFormatter, NullFormatter, NullLocator
 
-from feitian_sim.kernel.metric import STATISTICS
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet, short_count
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import COLUMN_IN, CYCLE, MARKERS, PAGE_IN, Look, paper_style
+from feitian_sim.scenario.metrics import library
 
 #: More panels than these are shown in two columns across the page.
 _ONE_COLUMN = 3
 #: An axis is logarithmic when its largest number is at least so many times the smallest.
 _DECADES = 50
-#: Endings of metric names that only repeat the unit.
-_UNIT_ENDINGS = re.compile(r"_(bytes_per_s|per_s|bytes|s|w|ratio|count)$")
 
 
 @dataclass(frozen=True, slots=True)
@@ -139,6 +137,7 @@ def _hollow(panel: Panel, drawn: Line2D, is_bound: Sequence[bool]) -> None:
         x, y = (np.asarray(column)[np.array(is_bound)] for column in drawn.get_data())
         look: dict[str, Any] = {"marker": drawn.get_marker(), "markersize": 4, "markerfacecolor": "white"}
         panel.axes.plot(x, y, color=drawn.get_color(), linestyle="none", zorder=4, **look)
+        panel.sheet.mark_hollow()
 
 
 def _series(line: Sequence[tuple[float, Mapping[str, Any]]]) -> Series:
@@ -183,9 +182,5 @@ def _spans_decades(numbers: Sequence[float]) -> bool:
 
 
 def _label(metric: str) -> str:
-    """``pangu.recovery_s.p95`` as ``recovery, p95``."""
-    head, _, statistic = metric.rpartition(".")
-    name, statistic = (head, f", {statistic}") if statistic in STATISTICS else (metric, "")
-    words = _UNIT_ENDINGS.sub("", name.partition(".")[2]).replace("_", " ") + statistic
-    # A panel is about twenty characters high.
-    return "\n".join(wrap(words, 20))
+    """The label of a value, wrapped: a panel is about twenty characters high."""
+    return "\n".join(wrap(library().label(metric), 20))

@@ -18,12 +18,12 @@ from feitian_sim.experiments.compare import Precision, compare, compare_results
 from feitian_sim.experiments.comparison import comparison_of
 from feitian_sim.experiments.executors import LocalEngine
 from feitian_sim.experiments.manifest import RunRecord
-from feitian_sim.experiments.metric_directions import goal_of
 from feitian_sim.experiments.paired import bootstrapped, critical_value, difference, runs_needed
 from feitian_sim.experiments.run import Options, run
 from feitian_sim.experiments.study import study_of
 from feitian_sim.experiments.sweep import SweepOptions
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.warmup import mser5
 
 CORES = {"cluster.machine.cores": ("1", "2", "4")}
@@ -184,13 +184,13 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert invoke(arguments) == ExitCode.DONE
     said = capsys.readouterr().out
     assert "emptiest.py:Emptiest" in said
-    assert "rack-spread (baseline)" in said
+    assert "against rack-spread" in said
     (page,) = tmp_path.glob("out/cell-*-compare/report.html")
     text = page.read_text(encoding="utf-8")
     assert "emptiest.py:Emptiest" in text
     assert "Pangu" not in text or "http://" not in text.replace("http://www.w3.org", "")
     figures = sorted(path.name for path in (page.parent / "figures").glob("*.svg"))
-    assert figures == ["burst-curves.svg", "pareto.svg", "recovery-curves.svg"]
+    assert figures == ["burst-curves.svg", "latency.svg", "pareto.svg", "recovery-curves.svg"]
     assert invoke(["place", str(cell), vary]) == ExitCode.DONE
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
     assert invoke(["resume", str(page.parent), "-q", "--json", "--no-figures"]) == ExitCode.DONE
@@ -299,30 +299,34 @@ def test_two_results_side_by_side(queue: Path, tmp_path: Path, capsys: pytest.Ca
         compare_results([one, unlike]).cell(WAIT, unlike.name if unlike.name != one.name else str(unlike)).difference
         is None
     )
-    assert invoke(["compare", str(one), str(other)]) == ExitCode.DONE
-    assert "wait, mean" in capsys.readouterr().out
+    assert invoke(["compare", str(one), str(other), "--metric", WAIT]) == ExitCode.DONE
+    assert library().label(WAIT) in capsys.readouterr().out
 
 
 def test_a_metric_without_a_better_direction_has_no_best():
     names = {
-        "hardware.disk_use_ratio[new].mean": (),
+        "faults.injected_count": (),
         "pangu.recovery_s.count": (),
         "pangu.recovery_s.max": ("a",),
-        "pangu.usable_ratio": ("b",),
+        "pangu.read_bytes_per_s": ("b",),
     }
-    records = [(label, RunRecord(0, "", 0, 0, 0.0, 0.0, dict.fromkeys(names, at))) for label, at in (("a", 1), ("b", 2))]
+    records = [
+        (label, RunRecord(number, "", 0, 0, 0.0, 0.0, dict.fromkeys(names, at)))
+        for label, at in (("a", 1), ("b", 2))
+        for number in range(2)
+    ]
     found = comparison_of(records, ["a", "b"], "a", {})
-    assert {name: found.best(goal_of(name)) for name in names} == names
+    assert {name: found.best(found.goal(name)) for name in names} == names
 
 
-def test_the_best_and_how_often_something_was_lost(tmp_path: Path):
+def test_how_often_something_was_lost(tmp_path: Path):
     def record(number: int, lost: float, used: float) -> RunRecord:
         return RunRecord(number, "", 0, 0, 0.0, 0.0, {"pangu.chunks_lost": lost, "pangu.usable_ratio": used})
 
     records = [("a", record(n, float(n == 0), 0.9)) for n in range(10)] + [("b", record(n, 0.0, 0.8)) for n in range(10)]
     found = comparison_of(records, ["a", "b"], "b", {})
-    goals = {goal.metric: found.best(goal) for goal in found.goals}
-    assert goals == {"pangu.chunks_lost": ("b",), "pangu.usable_ratio": ("a",)}
+    # One run in ten is no significant difference.
+    assert found.best(found.goal("pangu.chunks_lost")) == ()
     assert found.lost("a")[:2] == (1, 10)
     assert found.lost("b")[3] == pytest.approx(-math.log(0.05) / 10)
     found.write_csv(tmp_path / "t.csv")
@@ -338,9 +342,9 @@ def test_published_numbers_stand_beside_the_variants_that_they_are_of(
     asked = ["compare", str(queue), "--runs", "2", "-o", str(tmp_path), "-q", "--metric", WAIT]
     assert invoke([*asked, "--vary", "cluster.machine.cores=1,2"]) == ExitCode.DONE
     lines = capsys.readouterr().out.splitlines()
-    place = next(number for number, line in enumerate(lines) if line.startswith("wait, mean"))
-    assert lines[place + 1].split() == ["M/M/2", "19.05", "ms"]
-    assert lines[place + 1].endswith("19.05 ms")
+    place = next(number for number, line in enumerate(lines) if line.startswith(f"{library().label(WAIT)}  "))
+    assert lines[place + 1].split() == ["M/M/2", "19.1", "ms"]
+    assert lines[place + 1].endswith("19.1 ms")
     (page,) = tmp_path.glob("*/report.html")
     assert "M/M/2" in page.read_text(encoding="utf-8")
     # They are those of the scenario as the file has it.

@@ -16,6 +16,7 @@ from feitian_sim.experiments.study import points_of
 from feitian_sim.experiments.sweep import SweepOptions, sweep
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load
+from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.overrides import split_axes
 from feitian_sim.scenario.problems import ScenarioProblems
 
@@ -120,7 +121,8 @@ def test_a_sweep_shows_what_its_scenario_asks_first(queue: Path, tmp_path: Path,
     axes = ["--set", "load[0].service.mean=1ms,0.1s,200ms", "--set", "cluster.machine.cores=1,2"]
     assert invoke(["sweep", str(queue), *axes, "--runs", "2", "-o", str(tmp_path), "-q"]) == ExitCode.DONE
     wanted = ["workloads.request_response_s.p99", "faults.injected_count", "workloads.request_wait_s.mean"]
-    assert capsys.readouterr().out.splitlines()[0].split()[2:] == wanted
+    header = capsys.readouterr().out.partition("\n\n")[2].splitlines()[0]
+    assert header.split()[2:] == " ".join(map(library().label, wanted)).split()
     (path,) = tmp_path.glob("*/figures/sweep.csv")
     rows = list(csv.DictReader(path.read_text(encoding="utf-8").splitlines()))
     assert list(dict.fromkeys(row["panel"] for row in rows)) == wanted

@@ -82,8 +82,8 @@ def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one
     for quantity in Evidence(one_run).quantities:
         assert quantity.metric in text
         assert quantity.definition.replace("'", "&#39;") in text
-    assert "1,100 … 1,320.5" in text
-    assert "441,000,000" in text
+    assert "18.3 min to 22 min" in text
+    assert "441 MB/s" in text
 
 
 def test_the_verdict_says_how_many_expectations_held(text: str) -> None:

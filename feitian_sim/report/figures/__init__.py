@@ -1,7 +1,7 @@
 """The figures of a run: one file per figure, which turns facts into a drawing or the reason why there is none.
 
-:data:`FIGURES` lists them in the order of the report. A figure is a function ``draw(evidence, width_in, with_twin) ->
-Drawing | Omitted``; a new one is a file here and a line in the table.
+:data:`FIGURES` lists them all. A figure is a function ``draw(evidence, width_in, with_twin) ->
+Drawing | Omitted``; a new one is a file here, a line in the table, and a name in :data:`SUBJECTS`.
 """
 
 from __future__ import annotations
@@ -85,4 +85,25 @@ FIGURES: MappingProxyType[str, Figure] = MappingProxyType(
     }
 )
 
-__all__ = ["FIGURES", "Figure"]
+#: The figures about each subsystem, the most informative first. Subsystems that users see directly come first.
+SUBJECTS: MappingProxyType[str, tuple[str, ...]] = MappingProxyType(
+    {
+        "faults": ("layers",),
+        "dayu": ("rollout",),
+        "ace": ("pages",),
+        "rds": ("databases",),
+        "oss": ("objects",),
+        "ots": ("tables",),
+        "ecs": ("instances", "migrations"),
+        "odps": ("queries",),
+        "pangu": ("recovery", "latency", "throughput", "redundancy", "repair", "disk-use"),
+        "fuxi": ("completion", "job-gantt", "service", "resources", "quota", "job-queue", "job-dag", "decisions"),
+        "shennong": ("alarms", "detection"),
+        "nuwa": ("coordination",),
+        "zhongkui": ("attempts",),
+        "workloads": ("waiting", "flows"),
+        "hardware": ("traffic", "machine-use", "power"),
+    }
+)
+
+__all__ = ["FIGURES", "SUBJECTS", "Figure"]

@@ -70,7 +70,7 @@ def _bars(
     panel.axes.add_collection(LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3))
     # What is too short for a bar is seen by its beginning.
     panel.axes.plot(start_s / factor, at, marker="|", markersize=4, markeredgewidth=0.8, color=colour, linestyle="none")
-    panel.entries[label] = Line2D([], [], color=colour, linewidth=width)
+    panel.entries[label] = Line2D([], [], color=colour, linewidth=width, marker="|", markersize=4, markeredgewidth=0.8)
     panel.sheet.note(panel, label, Series(start_s, at, start_s, end_s))
 
 

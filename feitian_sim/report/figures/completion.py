@@ -47,6 +47,8 @@ def _distribution(panel: Panel, label: str, values: Floats, look: Look, lasted: 
     if x[-1] > _LOG_RANGE * max(1e-9, float(x[0])):
         panel.axes.set_xscale("log")
         panel.axes.xaxis.set_major_formatter(PLAIN)
+    elif panel.x_scale.unit:
+        panel.axes.set_xlim(0, 1.05 * float(x[-1]) / panel.x_scale.factor or None)
     else:
         # The labels of values that are nearly the same would be long, and overlap.
         low, high = panel.axes.get_xlim()

@@ -91,7 +91,7 @@ def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tu
             row = rows.index(kind_of(name) or _ALL)
             # How far a lower bound may still rise is not known.
             high, above = (math.nan, 0.0) if one.is_bound else (one.high, max(0.0, one.high - one.value))
-            bars = panel.axes.errorbar(
+            panel.axes.errorbar(
                 one.value / factor,
                 row + shift,
                 xerr=[[max(0.0, one.value - one.low) / factor], [above / factor]],
@@ -104,7 +104,9 @@ def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tu
                 zorder=3,
             )
             if label:
-                panel.sheet.mark(label, bars.lines[0])
+                panel.sheet.mark_series(label, look)
+            if one.is_bound:
+                panel.sheet.mark_hollow()
             values = (np.array([value]) for value in (one.value, float(row), one.low, high))
             panel.sheet.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
 
@@ -117,7 +119,7 @@ def _axes(panel: Panel, name: str, rows: list[str]) -> None:
     axes.set_xlabel(f"{name}\n({panel.x_scale.unit})")
     axes.xaxis.set_major_locator(MaxNLocator(nbins=4, steps=[1, 2, 2.5, 5, 10]))
     if panel.x_scale is _PERCENT:
-        axes.set_xlim(-2, 102)
+        axes.set_xlim(0, 100)
     else:
         # Where there is nothing, an axis that begins at 0 like the others.
         axes.set_xlim(0, 1.05 * axes.dataLim.x1 if axes.dataLim.x1 > 0 else 1)

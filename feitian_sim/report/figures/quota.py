@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import numpy as np
+from matplotlib.lines import Line2D
 
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.figure_builder import Drawing, Omitted, Sheet
 from feitian_sim.report.figures.throughput import runs_words
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.series import Floats, Series, held, over_runs
-from feitian_sim.report.style import CYCLE, Look, paper_style
+from feitian_sim.report.style import CYCLE, MARK_GREY, Look, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _QUOTA = "fuxi.quota"
@@ -31,6 +32,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
             if guaranteed.largest:
                 panel.line(f"{group}, guaranteed", guaranteed, Look(look.colour, look.dash, 0.5), steps=True, front=2)
                 del panel.entries[f"{group}, guaranteed"]
+                sheet.mark("thin: guaranteed share", Line2D([], [], color=MARK_GREY, linewidth=0.5))
             panel.line(group, _series(evidence, group, "share_ratio"), look, steps=True)
         panel.axes.set_ylim(bottom=0)
     draw_timeline(sheet, evidence)

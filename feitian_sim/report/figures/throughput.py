@@ -55,9 +55,9 @@ def throughput_panel(sheet: Sheet, evidence: Evidence, with_twin: bool) -> Panel
 
 def caption(evidence: Evidence, with_twin: bool) -> str:
     """Text below the figure: what it shows, how it was averaged and over how many runs."""
-    window_s = window_edges(evidence)[1]
+    window_s = float(window_edges(evidence)[1])
     text = (
-        f"Bytes per second that clients moved successfully, by operation, in windows of {format_seconds(float(window_s))}; "
+        f"Bytes per second that clients moved successfully, by operation, in windows of {format_seconds(window_s)}; "
         "each operation's bytes are spread evenly over its duration."
     )
     if with_twin and evidence.twin is not None:

@@ -1,0 +1,90 @@
+"""Rules for figures and pages: shares end at 100 %, latencies start at 0, markers are named, six figures are open."""
+
+from __future__ import annotations
+
+import re
+from pathlib import Path
+
+import numpy as np
+import pytest
+from matplotlib.colors import same_color
+from matplotlib.lines import Line2D
+
+from feitian_sim.cli.main import invoke
+from feitian_sim.report import comparison
+from feitian_sim.report.axis_units import Scale
+from feitian_sim.report.figure_builder import Drawing, Sheet
+from feitian_sim.report.figures import FIGURES, SUBJECTS
+from feitian_sim.report.gallery import gallery
+from feitian_sim.report.html import page
+from feitian_sim.report.run_data import Evidence
+from feitian_sim.report.series import Series
+from feitian_sim.report.style import BLUE, Look
+
+CELL = """
+name: cell
+duration: 1m
+cluster: {racks: 5, machines_per_rack: 2, machine: {disks: 2, disk: hdd-2tb, nic: 10Gbit/s}}
+pangu: {heartbeat: {timeout: 5s}, dataset: {bytes: 2GiB}, survey: {bursts: [3, 4, 8]}}
+load: [{kind: read, name: r, read_size: 1MiB, arrival: {kind: poisson, rate: 2/s}}]
+faults: [{kind: machine-crash, at: 5s, duration: 1h, target: {role: pangu.chunkserver, mode: fixed, value: 1}}]
+"""
+
+
+def symbol(line: Line2D) -> object:
+    """What a legend must explain: any hollow marker by a hollow one, a filled marker by its shape."""
+    face = line.get_markerfacecolor()
+    return "hollow" if same_color(face, "none") or same_color(face, "white") else line.get_marker()
+
+
+def violations(drawing: Drawing) -> list[str]:
+    legends = [*drawing.legends, *filter(None, (axes.get_legend() for axes in drawing.axes))]
+    named = {symbol(handle) for legend in legends for handle in legend.legend_handles if isinstance(handle, Line2D)}
+    found = []
+    for axes in drawing.axes:
+        for axis in (axes.xaxis, axes.yaxis):
+            label, (low, high) = axis.get_label_text(), sorted(axis.get_view_interval())
+            if label.endswith("(%)") and high > 100:
+                found.append(f"{label} ends at {high}")
+            is_duration = re.search(r"\((µs|ms|s|min|h)\)$", label) and not label.startswith("simulated time")
+            if is_duration and axis.get_scale() == "linear" and low > 0:
+                found.append(f"{label} starts at {low}")
+        # The caps of error bars have no legend.
+        points = [line for line in axes.lines if line.get_linestyle() == "None" and line.get_marker() not in "_|"]
+        found += [f"marker {symbol(line)} is not in the legend" for line in points if symbol(line) not in named]
+    return [f"{drawing.name}: {text}" for text in found]
+
+
+@pytest.mark.slow
+def test_figures_of_a_run_and_of_a_comparison_keep_the_rules(one_run: Path, tmp_path: Path) -> None:
+    (tmp_path / "cell.yaml").write_text(CELL, encoding="utf-8")
+    options = ["--vary=pangu.replicas=2,3", "--runs=2", "--no-figures", "-q", "-o", str(tmp_path)]
+    invoke(["compare", str(tmp_path / "cell.yaml"), *options])
+    (folder,) = tmp_path.glob("*-compare")
+    evidence = Evidence(one_run)
+    shown, of_comparison = gallery(evidence), comparison.drawings(folder)
+    assert {"latency", "recovery-curves", "burst-curves"} <= {drawing.name for drawing in of_comparison}
+    assert [text for drawing in (*shown.drawings, *of_comparison) for text in violations(drawing)] == []
+    opened, _, folded = page(evidence, shown).partition("<details><summary>More figures")
+    assert (opened.count("<figure"), folded.count("<figure")) == (6, len(shown.drawings) - 6)
+    assert re.findall(r'<figure id="figure-([\w-]+)"', opened)[0] == "recovery"
+
+
+@pytest.mark.parametrize(
+    ("scale", "values", "limits"),
+    [
+        (Scale(0.01, "%"), (0.5, 1.0), (47.5, 100)),
+        (Scale(0.01, "%"), (0.5, 2.5), (40, 260)),
+        (Scale(1, "s"), (5, 7), (0, 7.1)),
+    ],
+)
+def test_the_builder_limits_any_axis(scale: Scale, values: tuple[float, float], limits: tuple[float, float]) -> None:
+    sheet = Sheet([1.0])
+    panel = sheet.panel("a", Scale(1.0, ""), scale, "a")
+    panel.line("a", Series(np.array([0.0, 1.0]), np.array(values)), Look(BLUE))
+    panel.axes.margins(y=0.05)
+    assert sheet.finish("a", "", "").axes[0].get_ylim() == pytest.approx(limits)
+
+
+def test_every_figure_has_one_subject() -> None:
+    assert sorted(name for names in SUBJECTS.values() for name in names) == sorted(FIGURES)
