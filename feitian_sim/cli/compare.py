@@ -164,15 +164,15 @@ def _say(comparison: Comparison, done: Compared | None, metrics: tuple[str, ...]
 
 def _legend(comparison: Comparison) -> str:
     counts = sorted({len(comparison.runs[label]) for label in comparison.labels})
-    runs = "1 run" if counts == [1] else f"Means of {'/'.join(map(str, counts))} paired runs"
-    return f"{runs}; % against {comparison.baseline}; [ ] not significant; * significantly best"
+    runs = "1 run" if counts == [1] else f"Means of {'/'.join(map(str, counts))} runs"
+    return f"{runs}; % against {comparison.baseline}; [ ] or ~ not significant; * best of all"
 
 
 def _table_lines(rows: Sequence[TableRow], labels: Sequence[str], width: int) -> list[tuple[str, ...]]:
     """The lines of the table, with as much detail in the cells as the width allows; long labels are wrapped."""
     longest = max((len(row.label) for row in rows), default=0)
     # Which of its notes a cell of a metric, and one of an expectation, gets.
-    for of_metrics, of_others in ((0, 0), (0, 1), (1, 1), (1, None), (None, None)):
+    for of_metrics, of_others in ((0, 0), (0, 1), (1, 0), (1, 1), (2, 1), (2, None), (None, None)):
         cells = [[_cell_text(cell, of_metrics if row.metric else of_others) for cell in row.cells] for row in rows]
         left = width - sum(_GAP + max(map(len, column)) for column in zip(labels, *cells, strict=True))
         if left >= (longest if of_metrics == 0 else min(longest, _MIN_LABEL_WIDTH)):

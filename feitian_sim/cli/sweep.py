@@ -248,7 +248,7 @@ def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]
         first = at_points[0]
         name = expectation_label(first.text, first.metric, library().label(first.metric))
         cells = {
-            point.label: verdict_cell(expectation_row(verdict))
+            " ".join(point.overrides): verdict_cell(expectation_row(verdict))
             for point, verdict in zip(verdicts, at_points, strict=True)
             if not verdict.held
         }

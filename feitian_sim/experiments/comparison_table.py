@@ -62,11 +62,19 @@ def main_rows(document: Part, room: int) -> list[TableRow]:
     wanted = max(sum(len(goals[name]) for name in kept), min(len(goals), 2 * room // 3))
     head = expectation_rows(document, room - wanted - len(head)) + head
     left = room - len(head) - sum(len(goals[name]) for name in kept)
-    for name, rows in goals.items():
-        if name not in kept and len(rows) <= left:
+    # That the first goals do not differ significantly is part of the answer; of the others, those that do go first.
+    names = list(goals)
+    for name in (*names[:2], *sorted(names[2:], key=lambda name: not is_significant(by_name[name]))):
+        if name not in kept and len(goals[name]) <= left:
             kept.add(name)
-            left -= len(rows)
+            left -= len(goals[name])
     return head + [row for name, rows in goals.items() if name in kept for row in rows]
+
+
+def is_significant(row: Part) -> bool:
+    """Whether a variant differs significantly from the baseline in a metric, or has a value where it has none."""
+    differences = [cell.get("difference") for cell in row["variants"].values()]
+    return differences.count(None) > 1 or any(found["significant"] for found in differences if found)
 
 
 def expectation_rows(document: Part, room: int) -> list[TableRow]:
@@ -127,11 +135,14 @@ def _cell(row: Part, label: str, baseline: str) -> TableCell:
 
 
 def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]:
-    """The difference in percent of the baseline, with and without its interval; in brackets if it is not significant."""
+    """The difference in percent of the baseline, with its interval, without it, and as short as possible.
+
+    If it is not significant, it is in brackets, or only ``~``.
+    """
     if difference["value"] is None or not baseline["value"]:
         return ()
     if cell["at_least"] and baseline["at_least"]:
-        return ("[?]",)
+        return ("[?]", "[?]", "")
     percent = 100 / abs(baseline["value"])
     value = percent * difference["value"]
     if difference["bound"]:
@@ -146,7 +157,9 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
             is_symmetric = max(below, above) < 1.5 * min(below, above)
             spread = f"±{_rounded(max(below, above))}" if is_symmetric else f" ({_signed(low)} to {_signed(high)})"
             texts.insert(0, f"{_signed(value)}{spread} %")
-    return tuple(text if difference["significant"] else f"[{text}]" for text in texts)
+    if difference["significant"]:
+        return texts[0], texts[-1], texts[-1].replace(" ", "")
+    return f"[{texts[0]}]", f"[{texts[-1]}]", "~"
 
 
 def _rounded(percent: float) -> str:

@@ -19,6 +19,7 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullFormatter
 
+from feitian_sim.experiments.comparison_table import is_significant
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
@@ -176,6 +177,8 @@ def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
     """Pairs of goals in which different variants lead, most important first; else the first two that differ."""
     names = dict.fromkeys((*compared.document["cited"], *compared.document["goals"]))
     rows = [row for name in names if (row := compared.row(name)) and row["better"] and _differs(compared.values(name))]
+    significant = [row for row in rows if is_significant(row) or row["name"] in compared.document["cited"]]
+    rows = significant if len(significant) > 1 else rows
     leader = {}
     for row in rows:
         costs = _costs(compared, row)

@@ -144,7 +144,7 @@ def test_unfinished_work_wins_nothing(order: tuple[str, str], note: str, tmp_pat
     assert "before open had finished" in document["answer"][-1]
     (row,) = [row for row in main_rows(document, 10) if row.label == "repair reads"]
     assert row.cells[order.index("open")].text == "> 40 GB"
-    assert row.cells[1].notes == (note,)
+    assert row.cells[1].notes[0] == note
     (tmp_path / "comparison.json").write_text(json.dumps(document), encoding="utf-8")
     rows = {row["name"]: row for row in document["metrics"]}
     assert pareto_optimal(Compared(tmp_path), rows[READ], rows[PRICE]) == ["done"]
