@@ -12,8 +12,8 @@ from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.style import COLUMN_IN, DRAWN
 
-#: A subsystem that the scenario asks about gets this many figures in before the first of any other.
-_HEAD_START = 4
+#: A subsystem that the scenario asks about gets this many figures in for each one of any other.
+_HEAD_START = 2
 
 
 @dataclass(frozen=True)
@@ -49,7 +49,7 @@ def by_relevance(drawings: Sequence[Drawing], evidence: Evidence) -> list[Drawin
     focus = {"faults", *(part_of(name.strip()) for name in names)}
     drawn = {drawing.name for drawing in drawings}
     rank = {
-        name: (turn + (0 if subject in focus else _HEAD_START), place)
+        name: (turn if subject in focus else _HEAD_START * (turn + 1), place)
         for place, (subject, figures) in enumerate(SUBJECTS.items())
         for turn, name in enumerate(name for name in figures if name in drawn)
     }

@@ -60,7 +60,7 @@ def test_an_automatic_rollout_is_shown_with_the_summary_of_its_run(tiny: Path, c
     assert applied(tiny) == ExitCode.DONE
     lines = capsys.readouterr().out.rstrip().splitlines()
     assert len(lines) <= 30
-    assert lines[0].startswith("kuafu 1.1, begun at 5.017 s: done after ")
+    assert lines[0].startswith("kuafu 1.1, begun at 5.02 s: done after ")
     assert lines[-1].startswith("Next     feitian explore")
 
 

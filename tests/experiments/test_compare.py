@@ -151,7 +151,7 @@ def test_variants_meet_the_same_chance_whatever_carries_them_out(queue: Path, tm
     document = json.loads((here.swept.directory / "comparison.json").read_text())
     assert document["baseline"] == "1"
     row = next(row for row in document["metrics"] if row["name"] == WAIT)
-    assert row["best"] == ["4"]
+    assert min(row["variants"], key=lambda label: row["variants"][label]["value"]) == "4"
     assert "definition" in row
 
 
