@@ -19,8 +19,8 @@ from feitian_sim.kernel.number_format import format_quantity
 if TYPE_CHECKING:
     from feitian_sim.experiments.comparison import Comparison
 
-#: A relative difference below this decides only if no goal has a larger one.
-_SUBSTANTIAL = 0.05
+#: Relative differences: one below the first decides only if no goal has a larger one; one below the second never does.
+_MARGINS = (0.05, 0.01)
 #: The most advantages, prices or failed expectations that a sentence lists.
 _MAX_LISTED = 2
 
@@ -103,7 +103,7 @@ def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
 def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> list[str]:
     """The candidates that remain when, goal by goal, those that are beaten drop out."""
     remaining = list(candidates)
-    for margin in (_SUBSTANTIAL, 0.0):
+    for margin in _MARGINS:
         for goal in goals:
             remaining = [
                 label
@@ -128,7 +128,7 @@ def _leads(comparison: Comparison, goal: Goal, winner: str, loser: str, margin: 
 def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Sequence[str], *, ahead: bool) -> list[_Gap]:
     """The goals in which a variant is ahead of, or behind, any of the others; substantial differences first."""
     gaps: dict[Goal, _Gap] = {}
-    for margin in (_SUBSTANTIAL, 0.0):
+    for margin in _MARGINS:
         for goal in goals:
             pairs = {other: (label, other) if ahead else (other, label) for other in others}
             rivals = [
@@ -162,7 +162,7 @@ def _choice(
         instead = f" If {prices[0].goal.label} matters more, choose {prices[0].rivals[0]}." if recommend else ""
         sentences.append(price + instead)
     elif not any(comparison.is_bound(goal, label) for goal in goals):
-        sentences[0] += f" {'It' if len(chosen) == 1 else label} is not significantly worse in any headline metric."
+        sentences[0] += f" {'It' if len(chosen) == 1 else label} is not notably worse in any headline metric."
     return sentences, [*reasons, *prices[:_MAX_LISTED]]
 
 
@@ -188,7 +188,7 @@ def _no_winner(comparison: Comparison, goals: Sequence[Goal], candidates: Sequen
     if not goals:
         return "No headline metric was measured: name the metrics to compare with --metric."
     who = "the variants" if len(candidates) == len(comparison.labels) else _joined(candidates)
-    return f"With {pairs} runs each, there is no significant difference between {who} in any headline metric."
+    return f"With {pairs} runs each, no headline metric has a significant difference of 1 % or more between {who}."
 
 
 def _caveats(

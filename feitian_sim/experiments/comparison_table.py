@@ -149,6 +149,8 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
         texts = [f"{'>' if difference['bound'] == 'lower' else '<'} {_signed(value)} %"]
     elif difference["method"] == "equal" and not value:
         return ("=",)
+    elif all(abs(percent * end) < 0.005 for end in difference["interval"] or (difference["value"],)):
+        return ("≈",)
     else:
         texts = [f"{_signed(value)} %"]
         if difference["interval"] and difference["method"] != "equal":
@@ -156,7 +158,7 @@ def _difference(difference: Part, cell: Part, baseline: Part) -> tuple[str, ...]
             below, above = value - low, high - value
             is_symmetric = max(below, above) < 1.5 * min(below, above)
             spread = f"±{_rounded(max(below, above))}" if is_symmetric else f" ({_signed(low)} to {_signed(high)})"
-            texts.insert(0, f"{_signed(value)}{spread} %")
+            texts.insert(0, f"{_signed(value)}{spread.removesuffix('±0')} %")
     if difference["significant"]:
         return texts[0], texts[-1], texts[-1].replace(" ", "")
     return f"[{texts[0]}]", f"[{texts[-1]}]", "~"

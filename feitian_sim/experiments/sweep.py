@@ -21,6 +21,7 @@ from feitian_sim.experiments.asked import asked
 from feitian_sim.experiments.comparison import Comparison, Reference, comparison_of
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.executors import Engine, HereEngine
+from feitian_sim.experiments.goals import value_names
 from feitian_sim.experiments.manifest import SCHEMA_VERSION, Began, RunRecord, document, file_hashes, total_digest
 from feitian_sim.experiments.run import copy_own_classes
 from feitian_sim.experiments.run_folder import read_record, remove_unfinished
@@ -270,7 +271,7 @@ def found_of(study: Study, outcomes: Mapping[int, Outcome]) -> Found:
 
 def shown_of(study: Study, found: Found) -> tuple[str, ...]:
     """The metrics that the table and the figure of a study show, in order."""
-    expected = [expectation.metric for expectation in study.base.expectations]
+    expected = [*value_names(study.base.scenario.show, library()), *(rule.metric for rule in study.base.expectations)]
     return asked(expected, study.axes, declared(), [record for _, record in found.records])
 
 
@@ -365,6 +366,7 @@ def compared(study: Study, found: Found) -> Comparison:
         comparison_of(labelled, labels, labels[study.baseline], units, _published(study)),
         verdicts={point.label: verdicts for point, verdicts in verdicts_of(study, found).items()},
         question=study.base.scenario.question or "",
+        show=study.base.scenario.show,
         axes=tuple(study.axes),
     )
 

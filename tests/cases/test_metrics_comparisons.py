@@ -89,6 +89,23 @@ def test_a_sweep_shows_each_expectation_at_each_point(tmp_path: Path, capsys: py
     assert [(row["axes"]["pangu.replicas"], row["ok"]) for row in rows] == [("2", False), ("3", False)]
 
 
+@pytest.mark.slow
+def test_an_unfinished_repair_does_not_look_cheap(tmp_path: Path) -> None:
+    """In full, rs-9-3 reads 200 GB * 12/9 / 16 * 9 = 150 GB, four times the 37.5 GB of replicas. The run ends earlier."""
+    settings = ["--set=pangu.dataset.bytes=200GB", "--set=load[0].arrival.rate=1/min", "--set=show=[pangu.usable_ratio]"]
+    options = ["--vary=pangu.redundancy=replicas-3,rs-9-3", "--runs=2", "--no-figures", "-q", "-o", str(tmp_path)]
+    invoke(["compare", str(HIDDEN.with_name("unfinished-repair-looks-cheap.yaml")), *settings, *options])
+    (folder,) = tmp_path.glob("*-compare")
+    compared = Compared(folder)
+    read, usable = compared.row("pangu.repair_read_bytes"), compared.row("pangu.usable_ratio")
+    assert read is not None
+    assert usable is not None
+    assert read["variants"]["rs-9-3"]["at_least"]
+    assert read["variants"]["rs-9-3"]["value"] < 150e9
+    assert "rs-9-3" not in (*read["best"], *pareto_optimal(compared, read, usable))
+    assert compared.document["goals"][0] == "pangu.usable_ratio"
+
+
 def test_a_winner_must_beat_every_other_variant() -> None:
     """c - b is (-2, +1, -2): mean -1, standard error 1, a tie; both are about 10 below the baseline."""
     compared = comparison({"a": {PRICE: (20, 21, 22)}, "b": {PRICE: (11, 11, 13)}, "c": {PRICE: (9, 12, 11)}})
@@ -99,7 +116,8 @@ def test_a_winner_must_beat_every_other_variant() -> None:
 
 
 @pytest.mark.parametrize(
-    ("theirs", "words"), [((9, 22, 27), "no significant difference"), ((1,), "One run of each variant")]
+    ("theirs", "words"),
+    [((9, 22, 27), "no headline metric has a significant difference"), ((1,), "One run of each variant")],
 )
 def test_no_choice_without_evidence(theirs: tuple[int, ...], words: str) -> None:
     document = comparison({"a": {PRICE: (10, 20, 30)[: len(theirs)]}, "b": {PRICE: theirs}}).document({})
