@@ -13,6 +13,8 @@ from feitian_sim.pangu import bottleneck_metrics as pangu
 from feitian_sim.pangu.repair_limits import LIMITS
 
 _MAX_WIDTH = 80
+#: Below this utilisation a resource does not count as limiting: an M/M/1 queue then waits less than it is served.
+_BUSY = 0.5
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,3 +56,39 @@ def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -
     is_ots = busiest.name == "worker" and any(value for metric, value in values.items() if metric.startswith("ots."))
     resource = f"{busiest.label} {name}" if name and name != busiest.name else f"busiest {busiest.label}"
     return Bottleneck(resource, share, "ots.threads" if is_ots else busiest.key)
+
+
+def describe_bottlenecks(values: Mapping[str, float], tables: Tables, *, has_load: bool) -> tuple[tuple[str, str], ...]:
+    """What limits a run, as pairs of what is limited (``time at risk``, ``repair``, ``load``) and a description."""
+    found = []
+    at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
+    if at_risk_s and detection_s > at_risk_s / 2:
+        share = min(1.0, detection_s / at_risk_s)
+        found.append(("time at risk", f"detection, {100 * share:.0f} % of the time (pangu.heartbeat.timeout)"))
+    if repair := repair_bottleneck(values):
+        found.append(("repair", repair.text))
+    if has_load and (load := load_bottleneck(values, tables)):
+        found.append(
+            ("load", load.text if load.share >= _BUSY else f"none; busiest is {load.text.removeprefix('busiest ')}")
+        )
+    return tuple(found)
+
+
+def compare_bottlenecks(values: Mapping[str, Mapping[str, float]]) -> list[str]:
+    """Sentences on what limits repair and the load in each variant; ``values`` are the mean metrics by variant."""
+    sentences = []
+    for subject, find in (("Repair", repair_bottleneck), ("The load", load_bottleneck)):
+        groups: dict[tuple[str, str], dict[str, float]] = {}
+        for variant, means in values.items():
+            found = find(means)
+            if found is not None and (find is repair_bottleneck or found.share >= _BUSY):
+                groups.setdefault((found.resource, found.key), {})[variant] = found.share
+        clauses = []
+        for (resource, key), shares in groups.items():
+            percents = " to ".join(dict.fromkeys(f"{100 * edge(shares.values()):.0f}" for edge in (min, max)))
+            where = "all variants" if len(shares) == len(values) else ", ".join(shares)
+            clauses.append(
+                f"{resource} ({percents} % {'of the time' if subject == 'Repair' else 'busy'}; {key}) in {where}"
+            )
+        sentences += [f"{subject} is limited by {'; by '.join(clauses)}."] if clauses else []
+    return sentences

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.comparison_answer import answer_of
 from feitian_sim.experiments.comparison_table import expectation_label
 from feitian_sim.experiments.goals import Goal, goal_of, ranked, value_names
@@ -183,7 +184,7 @@ class Comparison:
         return {
             "schema_version": SCHEMA_VERSION,
             "question": self.question,
-            "answer": list(answer.sentences),
+            "answer": [*answer.sentences, *compare_bottlenecks({label: self._means(label) for label in self.labels})],
             "recommended": list(answer.recommended),
             "baseline": self.baseline,
             "variants": list(self.labels),
@@ -195,6 +196,11 @@ class Comparison:
             "cited": list(dict.fromkeys((*self.shown_first, *answer.cited))),
             "metrics": [self._row(metric, definitions) for metric in (goals if only_goals else self.metrics)],
         }
+
+    def _means(self, label: str) -> dict[str, float]:
+        runs = self.runs[label].values()
+        names = dict.fromkeys(name for run in runs for name in run)
+        return {name: mean([run[name] for run in runs if name in run]) for name in names}
 
     def _expectation_rows(self) -> list[dict[str, Any]]:
         rows: dict[str, dict[str, Any]] = {}

@@ -44,7 +44,7 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
     values: list[str] = []
     for name in names:
         metric, statistic = table.split(name)
-        values += _main_values(metric) if statistic is None else [name]
+        values += main_values(metric) if statistic is None else [name]
     return tuple(dict.fromkeys(values))
 
 
@@ -57,7 +57,7 @@ def ranked(
     or scenario keys) have a head start. Values that do not differ between variants are last.
     """
     focus = {part_of(name) for name in (*named, *expected)}
-    headlines = [(name, metric) for metric in declared if metric.headline for name in _main_values(metric)]
+    headlines = [(name, metric) for metric in declared if metric.headline for name in main_values(metric)]
     taken: Counter[str] = Counter()
     turn = {}
     for name, _ in headlines:
@@ -71,7 +71,8 @@ def ranked(
     return sorted(dict.fromkeys((*losses, *expected, *others)), key=lambda name: not differs(name))
 
 
-def _main_values(metric: Metric) -> list[str]:
+def main_values(metric: Metric) -> list[str]:
+    """The names of the values that stand for a metric: its headline statistics, else its mean."""
     if not metric.statistics:
         return [metric.id]
     statistics = metric.headline if isinstance(metric.headline, tuple) and metric.headline else ("mean",)

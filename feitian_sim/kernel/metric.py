@@ -441,12 +441,6 @@ class Metric:
         """The names under which its values appear."""
         return tuple(f"{self.id}.{name}" for name in self.statistic_names) or (self.id,)
 
-    def headline_names(self) -> tuple[str, ...]:
-        """The names of the values that summaries and comparisons show by default."""
-        if isinstance(self.headline, tuple):
-            return tuple(f"{self.id}.{statistic}" for statistic in self.headline)
-        return (self.id,) if self.headline else ()
-
     def unit_of(self, name: str) -> str:
         """The unit of one of its values: a count has none."""
         return "" if self.statistics and name.endswith((".count", ".open")) else self.unit

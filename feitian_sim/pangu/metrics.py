@@ -191,9 +191,18 @@ def restored_s(tables: Tables) -> float | None:
         return AtLeast(0.0) if tables.last(_AT_RISK, "at_risk") else None
     first_s = float(np.min(losses))
     if replicas_missing(tables) or tables.durations(None, _REPAIR) is not None:
-        return AtLeast(tables.duration_s - first_s)
+        return AtLeast(tables.duration_s - first_s - _between_incidents_s(tables, losses))
     last_s = float(np.max(tables.column(_REPAIR, "time_s"), initial=-np.inf))
-    return None if last_s < first_s else last_s - first_s
+    return None if last_s < first_s else last_s - first_s - _between_incidents_s(tables, losses[losses <= last_s])
+
+
+def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
+    """Seconds from each return to full redundancy until the next loss is detected, between the first and last detection."""
+    detected_s = np.sort(detected_s)
+    restored = tables.column(_AT_RISK, "since_s")[tables.column(_AT_RISK, "at_risk") == 0]
+    restored = restored[(restored > detected_s[0]) & (restored < detected_s[-1])]
+    following, first = np.unique(np.searchsorted(detected_s, restored), return_index=True)
+    return float(np.sum(detected_s[following] - restored[first]))
 
 
 def repair_bytes_per_s(tables: Tables) -> Measured:

@@ -78,7 +78,7 @@ def test_show_replaces_the_headlines_and_all_prints_everything(
 ) -> None:
     _run(incident, "--no-figures", "--set", "show=[pangu.servers_dead_count, pangu.read_latency_s]")
     shown = capsys.readouterr().out.partition("Metrics")[2].partition("Run ")[0].splitlines()[1:]
-    names = ["pangu.servers_dead_count", "pangu.read_latency_s.p50", "pangu.read_latency_s.p99"]
+    names = ["pangu.servers_dead_count", "pangu.read_latency_s.p99"]
     assert [line.split()[-1] for line in shown] == names
     _run(incident, "--no-figures", "--all")
     assert "hardware.disk_read_bytes" in capsys.readouterr().out

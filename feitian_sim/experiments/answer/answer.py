@@ -11,15 +11,15 @@ from pydantic import TypeAdapter
 
 from feitian_sim.experiments.answer.requests import WindowStats, requests_of
 from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
+from feitian_sim.experiments.bottleneck import describe_bottlenecks
 from feitian_sim.experiments.fact_lookup import FactLookup
+from feitian_sim.experiments.goals import main_values, value_names
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.metrics import declared
 from feitian_sim.workloads.validation import load_names
 
 _MAX_HEADLINES = 4
-#: The statistics that ``show`` stands for when it names a metric of many values without one.
-_DEFAULT_STATISTICS = ("p50", "p99")
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,25 +83,17 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
         else:
             from_s = tables.warmup_s if tables.warmup_s < window[0] else 0.0
             loads.append(LoadResult(name, found.within(from_s, window[0], ended_only=True), found.within(*window)))
-    names = _shown(loaded) or default_headlines(declared(scenario.subsystems), values, after_incident=bool(links))
+    headlines = default_headlines(declared(scenario.subsystems), values, after_incident=bool(links))
+    names = value_names(scenario.show, loaded.metrics) or headlines
     return Answer(
         question=" ".join((scenario.question or "").split()),
         timeline=links,
         incident_s=window,
         loads=tuple(loads),
+        bottlenecks=describe_bottlenecks(values, tables, has_load=bool(scenario.load)),
         headlines=tuple(Headline(name, loaded.metrics.label(name)) for name in names),
         has_show=bool(scenario.show),
     )
-
-
-def _shown(loaded: Loaded) -> list[str]:
-    """The names of the values that the scenario's ``show`` selects."""
-    names = []
-    for name in loaded.scenario.show:
-        metric, statistic = loaded.metrics.split(name)
-        expands = metric.statistics and statistic is None
-        names += [f"{name}.{default}" for default in _DEFAULT_STATISTICS] if expands else [name]
-    return names
 
 
 def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *, after_incident: bool) -> list[str]:
@@ -111,9 +103,9 @@ def default_headlines(metrics: Sequence[Metric], values: Mapping[str, float], *,
     incident, where "nothing was lost" is an answer.
     """
     by_subsystem: dict[str, list[str]] = {}
-    for metric in metrics:
+    for metric in (metric for metric in metrics if metric.headline):
         names = by_subsystem.setdefault(metric.id.partition(".")[0], [])
         shows_zero = after_incident and metric.category == "loss"
-        names += [name for name in metric.headline_names() if name in values and (values[name] or shows_zero)]
+        names += [name for name in main_values(metric) if name in values and (values[name] or shows_zero)]
     active = [names for names in reversed(by_subsystem.values()) if any(values[name] for name in names)]
     return [name for names in active for name in names[:_MAX_HEADLINES]]

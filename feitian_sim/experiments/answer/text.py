@@ -125,7 +125,7 @@ def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
         sentences.append(f"Incident: {incident_sentence(answer.timeline[0])}.")
         sentences += [f"Its effects {effects}."] if answer.timeline[1:] else []
     sentences += [_load_sentence(load.name, load.before, load.during) for load in answer.loads[:3] if load.during]
-    return [*sentences, *(f"{what.capitalize()}: {text}." for what, text in answer.bottlenecks)]
+    return [*sentences, *(f"Bottleneck of {what}: {text}." for what, text in answer.bottlenecks)]
 
 
 def _load_sentence(name: str, before: WindowStats | None, during: WindowStats) -> str:
