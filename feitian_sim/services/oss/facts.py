@@ -39,7 +39,7 @@ class ErrorsCounted(Fact):
     operations: int
 
 
-@fact("oss.space")
+@fact("oss.space", canonical=False)
 class SpaceSampled(Fact):
     """Bytes in the files of the object store, without their replicas, and those of them that belong to objects."""
 
