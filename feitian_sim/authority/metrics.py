@@ -8,24 +8,36 @@ _TOTALS = "zhongkui.totals"
 
 METRICS: tuple[Metric, ...] = (
     Metric(
-        "zhongkui.checked_count", "", "Calls and notes that servers checked (zhongkui.totals).", total(_TOTALS, "checked")
+        "zhongkui.checked_count",
+        "",
+        "Calls and notes that servers checked (zhongkui.totals).",
+        total(_TOTALS, "checked"),
+        label="authorisation checks",
+        category="total",
     ),
     Metric(
         "zhongkui.denied_count",
         "",
         "Calls and notes that servers refused, each with its reason in zhongkui.denied (zhongkui.totals).",
         total(_TOTALS, "denied"),
+        label="denied requests",
+        category="failure",
     ),
     Metric(
         "zhongkui.verified_count",
         "",
         "Signatures of capabilities that servers verified: each once on each machine, at first sight (zhongkui.totals).",
         total(_TOTALS, "verified"),
+        label="capability signatures verified",
+        category="total",
     ),
     Metric(
         "zhongkui.cpu_s",
         "s",
         "Processor time that servers and callers spent on signatures and checks (zhongkui.totals).",
         total(_TOTALS, "cpu_s"),
+        label="CPU time for authorisation",
+        category="total",
+        better="lower",
     ),
 )

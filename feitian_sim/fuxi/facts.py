@@ -157,7 +157,7 @@ class UsageSampled(Fact):
     again, even if the FuxiMaster has not had the time to grant that again (FM_planned). ``obtained``: held by
     applications as far as they know (AM_obtained). ``used``: by the processes of the Tubos (FA_planned). While no
     FuxiMaster serves, ``planned`` and ``obtained`` are what the Tubos still allow applications, and ``wanted`` is as it
-    was before.
+    was before. The columns ``*_seconds`` are the integrals of these five over time since the start.
     """
 
     resource: str
@@ -166,6 +166,11 @@ class UsageSampled(Fact):
     planned: int
     obtained: int
     used: int
+    capacity_seconds: float
+    wanted_seconds: float
+    planned_seconds: float
+    obtained_seconds: float
+    used_seconds: float
 
 
 @fact("fuxi.units_wanted", canonical=False)
@@ -200,6 +205,15 @@ class QuotaSampled(Fact):
     share_ratio: float
     guaranteed_ratio: float
     wanted_ratio: float
+
+
+@fact("fuxi.quota_restored", canonical=False)
+class QuotaRestored(Fact):
+    """A quota group has what it wants and is guaranteed again, to within 2 % of the cell; it had less since
+    ``start_ns``."""
+
+    group: str
+    start_ns: int
 
 
 @fact("fuxi.asked_back", canonical=False)

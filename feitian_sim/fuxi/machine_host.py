@@ -44,6 +44,8 @@ class MachineHost:
         self.tubo = TuboServer(sim, machine, self.table, self.runtime, parts)
         self._gpu = parts.config.resources.dimensions.gpu
         machine.occupied.append(self._occupied)
+        if machine.on_occupied is not None:
+            self.table.observers.append(machine.on_occupied)
         hosts = self.table.hosts = {MasterHere: self._applications, WorkerProcess: self.runtime.daemon}
         for kind, daemon in hosts.items():
             daemon.children = partial(self._children, kind)

@@ -8,25 +8,26 @@ from functools import partial
 import numpy as np
 
 from feitian_sim.fuxi.job.metrics import JOB_METRICS
+from feitian_sim.fuxi.ports import MASTER_ROLE
 from feitian_sim.fuxi.service.metrics import SERVICE_METRICS
-from feitian_sim.kernel.metric import AtLeast, Floats, Measured, Metric, Tables, count, failovers, lasted, total
+from feitian_sim.kernel.metric import AtLeast, Column, Floats, Measured, Metric, Tables, count, failovers, lasted, total
 from feitian_sim.runtime.packages.metrics import package_metrics
 
 _USAGE, _DECISIONS, _QUOTA = "fuxi.usage", "fuxi.decisions", "fuxi.quota"
-#: A group counts as short of its quota above this share of the cell. Less may be one unit that does not fit.
-_SHORT = 0.02
 
 
 # Resources
 
 
 def _share(resource: str, column: str) -> Callable[[Tables], Measured]:
-    """Mean over time of a column over the capacity; samples are at equal intervals."""
+    """Time average of a column over that of the capacity, after the warm-up."""
 
     def measured(tables: Tables) -> Measured:
-        columns = tables.settled(_USAGE, resource=resource)
-        there = columns["capacity"] > 0 if columns else np.zeros(0)
-        return float(np.mean(columns[column][there] / columns["capacity"][there])) if there.any() else None
+        part, whole = (tables.growth(_USAGE, f"{name}_seconds", resource=resource) for name in (column, "capacity"))
+        if part is None or not whole:
+            return None
+        # Grants on a machine that was switched off count until the FuxiMaster notices; its capacity does not.
+        return part / whole if column == "wanted" else min(1.0, part / whole)
 
     return measured
 
@@ -40,25 +41,22 @@ def _shortfall(tables: Tables) -> Measured:
 
 
 def _quota_wait(tables: Tables) -> Measured:
-    """The longest time between the first and the last of samples in a row at which a group was short."""
-    columns = tables.columns(_QUOTA)
-    if not columns:
+    if not tables.count(_QUOTA):
         return None
-    due = np.minimum(columns["guaranteed_ratio"], columns["wanted_ratio"])
-    short = due - columns["share_ratio"] > _SHORT
-    names, longest, waits = columns["group"].astype(str), 0.0, False
-    for name in np.unique(names).tolist():
-        since: float | None = None
-        for time_s, is_short in zip(columns["time_s"][names == name], short[names == name], strict=True):
-            since = None if not is_short else time_s if since is None else since
-            longest = longest if since is None else max(longest, float(time_s - since))
-        if since is not None and since < tables.duration_s:
-            # Without an active FuxiMaster there are no samples; the group still waits.
-            longest, waits = max(longest, float(tables.duration_s - since)), True
-    return AtLeast(longest) if waits else longest
+    waits = lasted("fuxi.quota_restored")(tables)
+    return waits.longest() if waits else 0.0
 
 
 # Decisions and fail-overs
+
+
+def _decisions(tables: Tables) -> dict[str, Column]:
+    """The rows of fuxi.decisions after the warm-up; the one at its end counts what was decided before."""
+    columns = tables.settled(_DECISIONS)
+    if not columns:
+        return {}
+    after = ~np.isclose(columns["time_s"], tables.warmup_s, rtol=1e-15, atol=2e-9)
+    return {name: column[after] for name, column in columns.items()}
 
 
 def _queued(tables: Tables) -> Floats:
@@ -68,7 +66,7 @@ def _queued(tables: Tables) -> Floats:
 
 
 def _decision_mean(tables: Tables) -> Measured:
-    columns, queued = tables.settled(_DECISIONS), _queued(tables)
+    columns, queued = _decisions(tables), _queued(tables)
     count = float(np.sum(columns["count"]) + np.sum(columns["expired"])) if columns else 0.0
     total_s = float(np.sum(columns["total_s"]) + np.sum(columns["expired_s"])) if columns else 0.0
     if len(queued) and float(np.sum(queued)) * count >= total_s * len(queued):
@@ -77,7 +75,7 @@ def _decision_mean(tables: Tables) -> Measured:
 
 
 def _decision_longest(tables: Tables) -> Measured:
-    columns, queued = tables.settled(_DECISIONS), _queued(tables)
+    columns, queued = _decisions(tables), _queued(tables)
     decided = bool(columns) and bool(np.sum(columns["count"]) + np.sum(columns["expired"]))
     longest_s = float(np.max(columns["longest_s"])) if decided else 0.0
     if len(queued) and float(np.max(queued)) >= longest_s:
@@ -86,7 +84,7 @@ def _decision_longest(tables: Tables) -> Measured:
 
 
 def _decision_rate(tables: Tables) -> Measured:
-    columns = tables.settled(_DECISIONS)
+    columns = _decisions(tables)
     return tables.per_s(float(np.sum(columns["count"]))) if columns else None
 
 
@@ -106,34 +104,55 @@ _LEVELS = {
 _RESOURCES = tuple(
     Metric(
         f"fuxi.{resource}_{name}_ratio",
-        "",
-        f"Share of the {resource} of all machines, also of those that are down, that is {words}: mean of {column} over "
-        "capacity in fuxi.usage, from the warm-up to the end of the run.",
+        "ratio",
+        f"Share of the {resource} of all machines, also of those that are down, that is {words}: the time average "
+        f"after the warm-up (fuxi.usage: {column}_seconds over capacity_seconds).",
         _share(resource, column),
+        label=f"Fuxi {noun} {name}",
+        category="level" if name == "requested" else "share",
     )
-    for resource in ("cpu", "memory")
+    for resource, noun in (("cpu", "CPU"), ("memory", "memory"))
     for name, (column, words) in _LEVELS.items()
 )
 
 METRICS: tuple[Metric, ...] = (
+    Metric(
+        "fuxi.failover_s",
+        "s",
+        "Time from when the active FuxiMaster died, stepped down, was paused or was cut off from Nuwa "
+        "(fuxi.master_stopped, nuwa.office_vacant) until the next one grants resources (fuxi.master_ready), or until the "
+        "end of the run.",
+        partial(failovers, "fuxi.master_stopped", "fuxi.master_ready", service=MASTER_ROLE),
+        label="FuxiMaster failover",
+        category="failure",
+        better="lower",
+        headline=("max",),
+        statistics=True,
+    ),
     *JOB_METRICS,
     *package_metrics("fuxi", "the first worker on a machine that needs a package", "Pangu"),
     *SERVICE_METRICS,
     *_RESOURCES,
     Metric(
         "fuxi.quota_shortfall_ratio",
-        "",
+        "ratio",
         "The largest amount that a quota group wanted, was guaranteed and did not have, as a share of the cell, at any "
         "sample after the warm-up (fuxi.quota).",
         _shortfall,
+        label="largest quota shortfall",
+        category="share",
+        better="lower",
+        sampled=True,
     ),
     Metric(
         "fuxi.quota_wait_s",
         "s",
-        "The longest time for which a quota group lacked more than 2 % of the cell of what it wanted and was guaranteed, "
-        "between samples (fuxi.quota). For a group that lacks it at the end of the run, the time until then is a lower "
-        "bound.",
+        "The longest time for which a quota group was more than 2 % of the cell below what it wanted and was guaranteed "
+        "(fuxi.quota_restored). If a group is below it at the end of the run, this is a lower bound.",
         _quota_wait,
+        label="longest wait for Fuxi quota",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "fuxi.decision_s",
@@ -142,44 +161,53 @@ METRICS: tuple[Metric, ...] = (
         "(fuxi.decisions), after the warm-up. A request whose caller gave up first counts until its turn came. Requests "
         "that wait at the end of the run count once they raise the mean; it is then a lower bound.",
         _decision_mean,
+        label="FuxiMaster decision latency",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "fuxi.decision_longest_s",
         "s",
         "The longest time from a request's arrival at the FuxiMaster until its decision, as in fuxi.decision_s.",
         _decision_longest,
+        label="slowest FuxiMaster decision",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "fuxi.decisions_expired_count",
         "",
         "Requests whose callers had given up before the FuxiMaster decided them (fuxi.decisions: expired).",
         total(_DECISIONS, "expired"),
+        label="expired FuxiMaster requests",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "fuxi.decisions_per_s",
         "1/s",
         "Requests that the FuxiMaster decided, over the time after the warm-up.",
         _decision_rate,
-    ),
-    Metric(
-        "fuxi.failover_s",
-        "s",
-        "Time from the end of an active FuxiMaster (fuxi.master_stopped) until the next one grants resources "
-        "(fuxi.master_ready), or until the end of the run.",
-        partial(failovers, "fuxi.master_stopped", "fuxi.master_ready"),
-        statistics=True,
+        label="FuxiMaster decision rate",
+        category="rate",
     ),
     Metric(
         "fuxi.machines_lost_count",
         "",
         "Number of fuxi.machine_lost facts: machines that the FuxiMaster declared dead.",
         count("fuxi.machine_lost", if_any="fuxi.master_ready"),
+        label="machines declared dead by Fuxi",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "fuxi.machines_disabled_count",
         "",
         "Number of fuxi.machine_disabled facts: machines that get no more work, for the reason in why.",
         count("fuxi.machine_disabled", if_any="fuxi.master_ready"),
+        label="machines disabled by Fuxi",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "fuxi.machine_drain_s",
@@ -188,6 +216,9 @@ METRICS: tuple[Metric, ...] = (
         "(fuxi.machine_drained: time_s - start_s). A drain that has not ended counts with the time until the end of the "
         "run.",
         lasted("fuxi.machine_drained"),
+        label="Fuxi machine drain",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
 )

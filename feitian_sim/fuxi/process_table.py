@@ -78,15 +78,20 @@ class MasterHere(Process):
 
 
 class ProcessCounts:
-    """Numbers of processes by their resource vector, on one machine or on all that share this object."""
+    """The resources of processes, by dimension, on one machine or on all that share this object."""
 
     __slots__ = ("ending", "held")
 
     def __init__(self) -> None:
-        #: All that exist.
-        self.held: defaultdict[Vector, int] = defaultdict(int)
-        #: The workers among them that are being ended.
-        self.ending: defaultdict[Vector, int] = defaultdict(int)
+        #: Of all that exist.
+        self.held: defaultdict[int, int] = defaultdict(int)
+        #: Of the workers among them that are being ended.
+        self.ending: defaultdict[int, int] = defaultdict(int)
+
+
+def _add(amounts: defaultdict[int, int], vector: Vector, count: int) -> None:
+    for dimension, amount in enumerate(vector):
+        amounts[dimension] += amount * count
 
 
 class UnitHere:
@@ -141,13 +146,13 @@ class UnitHere:
     def add_held(self, count: int) -> None:
         """So many more processes exist; negative: fewer."""
         self.held += count
-        self.app.counts.held[self.vector] += count
+        _add(self.app.counts.held, self.vector, count)
 
     def add_ending(self, count: int) -> None:
         """So many more processes are being ended; negative: fewer."""
         self.ending += count
         if self.number:
-            self.app.counts.ending[self.vector] += count
+            _add(self.app.counts.ending, self.vector, count)
 
     def resize(self, vector: Vector) -> None:
         """Set the resources of each process."""
@@ -233,10 +238,15 @@ class ProcessTable:
         self.watcher: Callable[[Process], object] | None = None
         #: The daemons under which application masters and workers run.
         self.hosts: dict[type[Process], Daemon] = {}
-        #: Called when the table or the Tubo's news may have changed; for observers.
-        self.on_change: Callable[[], object] = _nothing
+        #: Called by :meth:`on_change`.
+        self.observers: list[Callable[[], object]] = []
         #: Its processes by their resources. Before the first one, an observer may give all tables the same object.
         self.counts = ProcessCounts()
+
+    def on_change(self) -> None:
+        """Notify the observers: the table or the Tubo's news may have changed."""
+        for observer in self.observers:
+            observer()
 
     def clear(self) -> None:
         """The machine is down: every process dies with it."""
@@ -245,11 +255,10 @@ class ProcessTable:
         self.epoch = self.heard = 0
         self.unreaped = []
         self.boot += 1
-        self.on_change()
         for app in apps.values():
             for unit in app.units.values():
-                self.counts.held[unit.vector] -= unit.held
-                self.counts.ending[unit.vector] -= unit.ending if unit.number else 0
+                _add(self.counts.held, unit.vector, -unit.held)
+                _add(self.counts.ending, unit.vector, -unit.ending if unit.number else 0)
             # Nothing that happens to its processes from now on is counted.
             app.counts = ProcessCounts()
             masters = (app.master,) if app.master is not None else ()
@@ -257,6 +266,7 @@ class ProcessTable:
                 if process.owner is not None:
                     process.state = GONE
                     process.owner.kill()
+        self.on_change()
 
     def app(self, name: str) -> AppHere:
         """An application, made at its first use."""
@@ -363,7 +373,3 @@ class ProcessTable:
                 assert unit.held == held.get(unit.number, 0), f"{name}: {unit.held} held, {held} counted"
                 found = ending.get(unit.number, 0)
                 assert unit.ending == found, f"{name}: {unit.ending} being ended, {found} counted"
-
-
-def _nothing() -> None:
-    """A callback that does nothing."""

@@ -20,6 +20,7 @@ from feitian_sim.fuxi.master.hard_records import Recovered
 from feitian_sim.fuxi.master.hard_state import APPS, DISABLED, ENDED, EPOCH, DescriptionStore
 from feitian_sim.fuxi.master.master import Master
 from feitian_sim.fuxi.master.server import ELECTION, SERVICE, FuxiMasterParts, FuxiMasterServer
+from feitian_sim.fuxi.observer.isolation import WorkerIsolation
 from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.observer.sampling import Sampling
 from feitian_sim.fuxi.operator import FuxiOperator
@@ -69,7 +70,14 @@ class FuxiCell:
         nuwa = context.cell(NuwaCell)
         self._prepare_nuwa(nuwa)
         parts = FuxiMasterParts(
-            self._kuafu, self._identities, config, self._election, DescriptionStore(), self._core, self._turn
+            self._kuafu,
+            self._identities,
+            config,
+            self._election,
+            DescriptionStore(),
+            self._core,
+            self._turn,
+            self._observe,
         )
         self.masters = context.servers(MASTER_ROLE, lambda machine, number: FuxiMasterServer(sim, machine, number, parts))
         self.active_master = ActiveMaster(datacenter, self.masters)
@@ -83,10 +91,11 @@ class FuxiCell:
         datacenter.on_change(hearts.review)
         context.daemons += [daemon for host in self.machines for daemon in host.daemons]
         context.leaders[MASTER_ROLE] = lambda: self.serving_machine
-        self._start()
         names = config.resources.dimensions.names
         capacities = [self.capacity_of(host.machine) for host in self.machines]
-        sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
+        self._sampling = sampling = Sampling(sim, self.active_master, self.machines, capacities, names)
+        WorkerIsolation(datacenter, nuwa.group, self.machines)
+        self._start()
         sim.probes.append(sampling.sample)
         sim.final_probes += (sampling.show_books, sampling.tell_open)
         context.at_inspection.append(self._tell_status)
@@ -184,6 +193,10 @@ class FuxiCell:
     def _turn(self) -> None:
         for hearts in self._hearts:
             hearts.review()
+        self._observe()
+
+    def _observe(self) -> None:
+        self._sampling.update()
 
     # For other subsystems and loads
 

@@ -169,7 +169,8 @@ class RolePlaced(Fact):
 class MachineUse(Fact):
     """A sample of the resources that a server uses, for the servers that ``cluster.sample_machines`` names.
 
-    ``hardware.machine_installed`` has what it could use.
+    ``hardware.machine_installed`` has what it could use. The columns ``*_seconds`` are integrals over time since the
+    start, of at most what it has.
     """
 
     machine: str
@@ -181,6 +182,9 @@ class MachineUse(Fact):
     disk_write_bytes_per_s: float
     card_sent_bytes_per_s: float
     card_received_bytes_per_s: float
+    core_seconds: float
+    memory_byte_seconds: float
+    gpu_seconds: float
 
 
 @fact("hardware.busiest", canonical=False)

@@ -50,6 +50,7 @@ class Machine:
         "memory",
         "name",
         "occupied",
+        "on_occupied",
         "power_domain",
         "powered",
         "rack",
@@ -97,6 +98,8 @@ class Machine:
         #: What processes of applications hold here now: functions that give thousandths of cores, bytes of memory, and
         #: thousandths of GPUs.
         self.occupied: list[Callable[[], tuple[int, int, int]]] = []
+        #: To be called when the result of one of ``occupied`` may have changed; None unless the machine is sampled.
+        self.on_occupied: Callable[[], None] | None = None
         #: The account of its processes, disks and network card, where one is kept.
         self.account: MachineAccount | None = None
         #: The role of the process that keeps data on its disks for others.

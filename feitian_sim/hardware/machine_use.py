@@ -13,6 +13,9 @@ from typing import TYPE_CHECKING
 
 from feitian_sim.hardware.facts import MachineInstalled, MachineUse
 from feitian_sim.hardware.inventory import matches
+from feitian_sim.hardware.service_queue import Job
+from feitian_sim.hardware.time_integral import TimeIntegral
+from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
@@ -47,13 +50,51 @@ def tell_installed(datacenter: DataCenter) -> None:
         )
 
 
+class _Use:
+    """The use of one machine's cores, memory and GPUs, integrated over time at each change.
+
+    It is the account of the machine's cores, and forwards to the machine's own account.
+    """
+
+    def __init__(self, machine: Machine) -> None:
+        self.machine = machine
+        #: What applications hold: thousandths of cores, bytes of memory, thousandths of GPUs.
+        self.occupied = (0, 0, 0)
+        self.cores, self.memory, self.gpus = (TimeIntegral(machine.sim) for _ in range(3))
+        self._jobs = 0
+        machine.cpu.book(self)
+        machine.on_occupied = self._update_occupied
+
+    def began(self, job: Job) -> None:
+        self._add_jobs(1)
+        if self.machine.account is not None:
+            self.machine.account.began(job)
+
+    def ended(self, job: Job, *, done: bool) -> None:
+        self._add_jobs(-1)
+        if self.machine.account is not None:
+            self.machine.account.ended(job, done=done)
+
+    def _add_jobs(self, count: int) -> None:
+        self._jobs += count
+        self.cores.set(min(self._jobs * _WHOLE + self.occupied[0], self.machine.config.cores * _WHOLE))
+
+    def _update_occupied(self) -> None:
+        found = [occupied() for occupied in self.machine.occupied]
+        cores, memory_bytes, gpus = (sum(column) for column in zip((0, 0, 0), *found, strict=True))
+        self.occupied = cores, memory_bytes, gpus
+        self._add_jobs(0)
+        self.memory.set(min(memory_bytes, self.machine.config.memory))
+        self.gpus.set(gpus)
+
+
 class MachineUseSampling:
     """Samples the servers that one of ``patterns`` names."""
 
     def __init__(self, datacenter: DataCenter, patterns: Sequence[str]) -> None:
         self._datacenter = datacenter
-        self._machines = [
-            machine
+        self._uses = [
+            _Use(machine)
             for machine in datacenter.machines
             if any(matches(pattern, machine.name, machine.kind) for pattern in patterns)
         ]
@@ -64,8 +105,8 @@ class MachineUseSampling:
         if not sim.facts.wants(MachineUse):
             return
         rates = network.link_rates()
-        for machine in self._machines:
-            cores, memory_bytes, gpus = self._occupied(machine)
+        for use in self._uses:
+            machine, (cores, memory_bytes, gpus) = use.machine, use.occupied
             sent, received = (rates.get(link, 0.0) for link in network.topology.pairs[f"{machine.name}/nic"])
             sim.emit(
                 MachineUse(
@@ -78,11 +119,8 @@ class MachineUseSampling:
                     plain_sum(rates.get(disk.write_link, 0.0) for disk in machine.disks),
                     sent,
                     received,
+                    use.cores.total / (_WHOLE * SECOND),
+                    use.memory.total / SECOND,
+                    use.gpus.total / (_WHOLE * SECOND),
                 )
             )
-
-    @staticmethod
-    def _occupied(machine: Machine) -> tuple[int, int, int]:
-        found = [occupied() for occupied in machine.occupied]
-        cores, memory_bytes, gpus = (sum(column) for column in zip((0, 0, 0), *found, strict=True))
-        return cores, memory_bytes, gpus

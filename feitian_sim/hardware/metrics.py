@@ -7,9 +7,11 @@ from functools import partial
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.kernel.metric import Durations, Kinds, Measured, Metric, Tables, count
+from feitian_sim.kernel.metric import AtLeast, Durations, Kinds, Measured, Metric, Tables, count, rows
 
 JOULES_PER_KWH = 3.6e6
+#: The facts that end work which moves data in bulk: repairs, moves, drains, jobs and replayed flows.
+_MOVES_DATA = ("pangu.repair", "pangu.move", "pangu.drained", "fuxi.app_ended", "hardware.flow")
 
 
 def machine_down_s(tables: Tables) -> Measured:
@@ -32,14 +34,18 @@ def flows_failed(tables: Tables) -> Measured:
 
 
 def carried_bytes(link_class: str, tables: Tables) -> Measured:
-    """Bytes that the links of a class carried from the last sample of the warm-up to the last of the run."""
+    """Bytes that the links of a class carried after the warm-up; a lower bound while finite work has more to move."""
     carried = tables.growth("hardware.traffic", "bytes", link_class=link_class)
-    # A lower bound while a background transfer, such as a repair, is unfinished.
-    return None if carried is None else tables.bounded(carried, "hardware.traffic")
+    if carried is None:
+        return None
+    unfinished = rows(tables.columns("run.unfinished"), ends_as=_MOVES_DATA)
+    finite = ("", *tables.column("run.load_complete", "load").tolist())
+    has_more = len(rows(unfinished, load=finite).get("load", ())) > 0
+    return AtLeast(carried) if has_more else tables.bounded(carried, "hardware.traffic")
 
 
 def energy_kwh(tables: Tables) -> float | None:
-    """Energy of all machines, disks and switches from the last sample of the warm-up to the last of the run."""
+    """Energy of all machines, disks and switches after the warm-up."""
     parts = [tables.growth("hardware.energy", "joules", part=part) for part in ("machines", "disks", "switches")]
     return None if None in parts else sum(part for part in parts if part is not None) / JOULES_PER_KWH
 
@@ -89,24 +95,30 @@ MACHINE_KINDS = Kinds("machine", by_kind)
 
 
 def _mean_use(column: str, of: str, tables: Tables) -> npt.NDArray[np.float64] | None:
-    """For each machine that has any, the mean over the samples of its share in use; None without samples."""
-    whole, used = tables.lookup("hardware.machine_installed", "machine", of), tables.settled("hardware.machine_use")
-    if not whole or not used or not len(used["time_s"]):
+    """For each machine that has the resource, the time average of its share in use after the warm-up."""
+    whole, samples = tables.lookup("hardware.machine_installed", "machine", of), tables.columns("hardware.machine_use")
+    if not whole or not samples or not len(samples["time_s"]):
         return None
-    machines, where = np.unique(used["machine"].astype(str), return_inverse=True)
-    means = np.bincount(where, weights=used[column]) / np.bincount(where)
-    there = np.array([whole.get(name, 0) for name in machines.tolist()], dtype=np.float64)
-    shares: npt.NDArray[np.float64] = means[there > 0] / there[there > 0]
-    return shares if len(shares) else None
+    # Each sample has one row for each machine, in the same order.
+    machines = list(dict.fromkeys(samples["machine"].tolist()))
+    times, totals = samples["time_s"][:: len(machines)], samples[column].reshape(-1, len(machines))
+    shares = [
+        min(1.0, tables.per_s(total[-1] - np.interp(tables.warmup_s, times, total)) / whole[machine])
+        for machine, total in zip(machines, totals.T, strict=True)
+        if whole.get(machine)
+    ]
+    return np.array(shares, dtype=np.float64) if shares else None
 
 
-def _use(what: str, column: str, of: str) -> Metric:
+def _use(what: str, column: str, of: str, noun: str) -> Metric:
     return Metric(
         f"hardware.{what}_use_ratio",
-        "",
-        f"Share in use of the {column.replace('_bytes', '')} of each machine that cluster.sample_machines names: the "
-        "mean over the samples of hardware.machine_use after the warm-up.",
+        "ratio",
+        f"Share in use of the {noun} of each machine that cluster.sample_machines names: the time average after the "
+        f"warm-up (hardware.machine_use: {column}).",
         partial(_mean_use, column, of),
+        label=f"{noun} in use, by machine",
+        category="share",
         statistics=True,
         kinds=MACHINE_KINDS,
     )
@@ -118,6 +130,9 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of hardware.machine_crashed facts: machines that went down, alone or with their rack's power.",
         count("hardware.machine_crashed"),
+        label="machine crashes",
+        category="failure",
+        better="lower",
         kinds=MACHINE_KINDS,
     ),
     Metric(
@@ -126,6 +141,9 @@ METRICS: tuple[Metric, ...] = (
         "Time that machines were down, summed over all machines: from hardware.machine_crashed to "
         "hardware.machine_restarted or the end of the run.",
         machine_down_s,
+        label="total machine downtime",
+        category="failure",
+        better="lower",
         kinds=MACHINE_KINDS,
     ),
     Metric(
@@ -133,12 +151,18 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of hardware.rack_power_lost facts.",
         count("hardware.rack_power_lost"),
+        label="rack power losses",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "hardware.disks_failed_count",
         "",
         "Number of hardware.disk_failed facts: disks lost for good.",
         count("hardware.disk_failed"),
+        label="failed disks",
+        category="failure",
+        better="lower",
         kinds=MACHINE_KINDS,
     ),
     Metric(
@@ -146,6 +170,9 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of hardware.disk_damaged facts: bit rot and sector errors that hit stored data.",
         count("hardware.disk_damaged"),
+        label="data corruptions on disks",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "hardware.flow_s",
@@ -153,6 +180,10 @@ METRICS: tuple[Metric, ...] = (
         "Time from start to finish of each flow of a replayed trace (hardware.flow: finish_s - start_s) published "
         "after the warm-up. A flow that had not finished counts with the time until the end of the run.",
         flow_s,
+        label="flow completion time",
+        category="duration",
+        better="lower",
+        headline=("mean", "p99"),
         statistics=True,
     ),
     Metric(
@@ -160,25 +191,38 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Flows of a replayed trace that were aborted, for example because a machine crashed (hardware.flow_failed).",
         flows_failed,
+        label="aborted flows",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "hardware.cross_rack_bytes",
         "B",
         "Bytes on links between racks and core, up and down (class rack in hardware.traffic), after the warm-up: "
-        "a byte from rack to rack counts twice.",
+        "a byte from rack to rack counts twice. A lower bound while a repair, a move or a finite load is "
+        "unfinished.",
         partial(carried_bytes, "rack"),
+        label="traffic on rack uplinks",
+        category="total",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "hardware.disk_read_bytes",
         "B",
         "Bytes read from disks, by requests of any size (class disk-read in hardware.traffic) after the warm-up.",
         partial(carried_bytes, "disk-read"),
+        label="data read from disks",
+        category="total",
     ),
     Metric(
         "hardware.disk_write_bytes",
         "B",
         "Bytes written to disks, by requests of any size (class disk-write in hardware.traffic) after the warm-up.",
         partial(carried_bytes, "disk-write"),
+        label="data written to disks",
+        category="total",
     ),
     Metric(
         "hardware.energy_kwh",
@@ -187,23 +231,30 @@ METRICS: tuple[Metric, ...] = (
         "machines and cooling. cluster.machine.power, the disks' watts and cluster.network.switch_watts say what each "
         "draws.",
         energy_kwh,
+        label="cluster energy",
+        category="total",
+        better="lower",
     ),
     Metric(
         "hardware.disk_use_ratio",
-        "",
+        "ratio",
         "Used bytes over capacity of the working disks of each machine, in the last sample of hardware.disk_use.",
         disk_use,
+        label="disk space in use, by machine",
+        category="share",
         statistics=True,
         kinds=MACHINE_KINDS,
     ),
     Metric(
         "hardware.disk_use_min_ratio",
-        "",
+        "ratio",
         "The lowest hardware.disk_use_ratio of all machines.",
         _least,
+        label="disk use of the emptiest machine",
+        category="share",
         kinds=MACHINE_KINDS,
     ),
-    _use("core", "cores", "cores"),
-    _use("memory", "memory_bytes", "memory_bytes"),
-    _use("gpu", "gpus", "gpus"),
+    _use("core", "core_seconds", "cores", "cores"),
+    _use("memory", "memory_byte_seconds", "memory_bytes", "memory"),
+    _use("gpu", "gpu_seconds", "gpus", "GPUs"),
 )

@@ -24,6 +24,10 @@ class TimeIntegral:
         self.level += by
         self.shift -= by * self.sim.now
 
+    def set(self, level: int) -> None:
+        """The level has this value from now on."""
+        self.change(level - self.level)
+
     def add(self, amount: int) -> None:
         """Add to the integral what has come beside the level."""
         self.shift += amount

@@ -262,12 +262,17 @@ class Tables:
         return float(found[-1]) if len(found) else None
 
     def growth(self, kind: str, column: str, /, **values: object) -> float | None:
-        """The growth of a running total from the last sample of the warm-up to the last of the run."""
+        """The growth of a sampled running total from the end of the warm-up to the end of the run.
+
+        A run takes a sample at both instants. In other tables the total is interpolated, from 0 at time 0.
+        """
         samples = rows(self.columns(kind), **values)
         if not samples or not len(samples[column]):
             return None
-        before = samples[column][samples["time_s"] <= self.warmup_s]
-        return float(samples[column][-1]) - (float(before[-1]) if len(before) else 0.0)
+        times, totals = samples["time_s"], samples[column].astype(np.float64)
+        if times[0] > 0:
+            times, totals = np.insert(times, 0, 0.0), np.insert(totals, 0, 0.0)
+        return float(totals[-1] - np.interp(self.warmup_s, times, totals))
 
     def settled(self, kind: str, /, **values: object) -> dict[str, Column]:
         """Columns of a kind without what was published during the warm-up; with ``values``, only of those rows."""
@@ -343,11 +348,13 @@ def lasted(
     return measured
 
 
-def failovers(stopped: str, ready: str, tables: Tables) -> Durations | None:
+def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
     """Seconds of each fail-over: from a leader's end until one of a later epoch serves, or until the end of the run.
 
     ``stopped`` and ``ready`` are kinds of facts with an ``epoch``. A leader that stops before it serves does not end the
-    fail-over. None where no leader ever served or stopped.
+    fail-over. ``service``: the name under which the leader is elected through Nuwa. With it the failover of a leader that
+    was paused or cut off counts from that fault, not from when the leader noticed. None where no leader ever served or
+    stopped.
     """
     ends, begins = tables.columns(stopped), tables.columns(ready)
     if not ends and not begins:
@@ -358,6 +365,13 @@ def failovers(stopped: str, ready: str, tables: Tables) -> Durations | None:
         served_s = float(np.min(later)) if len(later) else math.inf
         if served_s > time_s:
             over.setdefault(served_s, time_s)
+    ended = rows(tables.columns("nuwa.office_vacant"), service=service, elected=True)
+    still = rows(tables.columns("run.unfinished"), ends_as="nuwa.office_vacant", what=service) if service else {}
+    vacancies = list(zip(ended["start_s"].tolist(), ended["time_s"].tolist(), strict=True)) if ended else []
+    for start_s, elected_s in vacancies + [(float(start_s), math.inf) for start_s in still.get("start_s", ())]:
+        later = begins["time_s"][begins["time_s"] >= elected_s] if begins else _none()
+        served_s = float(np.min(later)) if len(later) else math.inf
+        over[served_s] = min(start_s, over.get(served_s, math.inf))
     vacant_s = over.pop(math.inf, None)
     found = np.array([served_s - time_s for served_s, time_s in over.items()], dtype=np.float64)
     return Durations(found, _none() if vacant_s is None else np.array([tables.duration_s - vacant_s]))

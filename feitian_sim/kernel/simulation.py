@@ -86,7 +86,8 @@ class Simulation(simpy.Environment):
         # "run" is SimPy's method, so the number of the replication has another name.
         self.run_number = run
         self.facts = FactBus(lambda: self.now)
-        #: Functions that emit sampled, non-canonical facts; the runner calls them at a fixed interval.
+        #: Functions that emit sampled, non-canonical facts; the runner calls them every ``sample_every``, at the end
+        #: of the warm-up and at the end of the run.
         self.probes: list[Callable[[], None]] = []
         #: Operations that have begun and not ended.
         self.unfinished = UnfinishedWork()

@@ -17,8 +17,11 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "kuafu.calls_count",
         "",
-        "Calls made, of every method (kuafu.method).",
+        "Calls made by all processes, the platform's own included, over the whole run (kuafu.method). Those of rpc loads "
+        "are in kuafu.rpc_per_s.",
         lambda tables: tables.total(_METHOD, "calls"),
+        label="RPCs of all processes",
+        category="total",
     ),
     Metric(
         "kuafu.calls_failed_count",
@@ -26,25 +29,35 @@ METRICS: tuple[Metric, ...] = (
         "Calls that ended without a reply: deadline, refused, reset, denied, too large, or an error in words "
         "(kuafu.method).",
         lambda tables: tables.total(_METHOD, "failed"),
+        label="failed RPCs of all processes",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "kuafu.calls_open_count",
         "",
         "Calls that had neither a reply nor an error at the end of the run (run.unfinished).",
         lambda tables: float(len(tables.durations(None, _METHOD) or ())),
+        label="RPCs in flight at the end",
+        category="level",
     ),
     Metric(
         "kuafu.call_latency_s",
         "s",
-        "Mean time from call to reply, over the calls that were answered (kuafu.method); the others are in "
-        "kuafu.calls_failed_count and kuafu.calls_open_count.",
+        "Mean time from call to reply, over the calls of all processes that were answered, long polls included "
+        "(kuafu.method); the others are in kuafu.calls_failed_count and kuafu.calls_open_count. What users wait for is "
+        "in kuafu.rpc_latency_s.",
         latency_s,
+        label="RPC latency of all processes",
+        category="duration",
     ),
     Metric(
         "kuafu.sent_bytes",
         "B",
         "Bytes of all requests and notes that left their senders (kuafu.method).",
         lambda tables: tables.total(_METHOD, "sent_bytes"),
+        label="RPC data sent by all processes",
+        category="total",
     ),
     Metric(
         "kuafu.connections_max_count",
@@ -52,11 +65,19 @@ METRICS: tuple[Metric, ...] = (
         "The most connections between machines that were open at one sample (kuafu.connections), or that the calls of a "
         "counted load need (kuafu.connections_counted).",
         largest("total", *_CONNECTIONS),
+        label="peak open connections",
+        category="level",
+        better="lower",
+        sampled=True,
     ),
     Metric(
         "kuafu.machine_connections_max_count",
         "",
         "The most connections that one machine had open at one sample, or needs for a counted load.",
         largest("most", *_CONNECTIONS),
+        label="peak connections of one machine",
+        category="level",
+        better="lower",
+        sampled=True,
     ),
 )

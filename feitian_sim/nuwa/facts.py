@@ -95,10 +95,12 @@ class Deposed(Fact):
 
 @fact("nuwa.office_vacant", canonical=False)
 class OfficeVacant(Fact):
-    """A service has a leader again. It had none since ``start_ns``, when the last one died or was deposed."""
+    """A service has a working leader again. It had none since ``start_ns``, when the last one died, was deposed, was
+    paused or was cut off from Nuwa. ``elected``: whether an election ended that; otherwise the same leader continues."""
 
     service: str
     start_ns: int
+    elected: bool
 
 
 @fact("nuwa.command_sent", canonical=False, detail=True)

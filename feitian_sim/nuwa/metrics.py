@@ -60,18 +60,22 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
         starts, ends = (columns.get(name, np.zeros(0)) for name in ("start_s", "time_s"))
         good = columns["error"].astype(str) == "" if columns else asked
         goes_on = len(open_s) > 0 or _asks_on(tables, columns)
-        first_s = float(np.min(np.concatenate([starts, tables.duration_s - open_s])))
         last_s = tables.duration_s if goes_on else float(np.max(ends))
-        pauses = np.diff([first_s, *np.sort(ends[good]), last_s])
+        successes = np.sort(ends[good])
+        # A pause starts at a success or, if no operation is in flight then, with the next call.
+        order = np.argsort(ends, kind="stable")
+        calls = np.append(starts[order], np.min(tables.duration_s - open_s, initial=last_s))
+        first_call = np.minimum.accumulate(calls[::-1])[::-1]
+        after = np.append(-np.inf, successes)
+        since = np.maximum(after, first_call[np.searchsorted(ends[order], after, side="right")])
+        pauses = np.append(successes, last_s) - since
         longest = float(np.max(pauses))
         if not goes_on:
             return longest
         if longest > pauses[-1]:
             # Where the loads begin no more operations, the open ones may still make the last pause the longest.
             return AtLeast(longest) if len(open_s) and not _asks_on(tables, columns) else longest
-        # The end of the pause is unknown, unless there has only been no operation since.
-        is_refused = len(open_s) > 0 or bool(np.any(ends[~good] > last_s - longest))
-        return AtLeast(longest) if is_refused else AtLeast(longest, longest)
+        return AtLeast(longest) if longest else longest
 
     return measured
 
@@ -95,6 +99,10 @@ METRICS: tuple[Metric, ...] = (
         "Time from call to answer of each read of a nuwa load that succeeded after the warm-up (nuwa.operation). A read "
         "that had no answer counts with the time until the end of the run.",
         _latency(False),
+        label="Nuwa read latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
         statistics=True,
     ),
     Metric(
@@ -103,36 +111,62 @@ METRICS: tuple[Metric, ...] = (
         "Time from call to answer of each create, put, delete or multi of a nuwa load that succeeded after the warm-up "
         "(nuwa.operation). One that had no answer counts with the time until the end of the run.",
         _latency(True),
+        label="Nuwa write latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
         statistics=True,
     ),
     Metric(
-        "nuwa.reads_per_s", "1/s", "Reads of nuwa loads that succeeded, over the time after the warm-up.", _rate(False)
+        "nuwa.reads_per_s",
+        "1/s",
+        "Reads of nuwa loads that succeeded, over the time after the warm-up.",
+        _rate(False),
+        label="Nuwa read throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
-        "nuwa.writes_per_s", "1/s", "Writes of nuwa loads that succeeded, over the time after the warm-up.", _rate(True)
+        "nuwa.writes_per_s",
+        "1/s",
+        "Writes of nuwa loads that succeeded, over the time after the warm-up.",
+        _rate(True),
+        label="Nuwa write throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "nuwa.write_pause_s",
         "s",
-        "The longest time in which no write of the nuwa loads succeeded: from the first call to the first success, from "
-        "one success to the next, or from the last success to the end of the loads or of the run. A pause that goes on "
-        "at the end of the run is a lower bound.",
+        "The longest time in which the nuwa loads tried to write and no write succeeded: from a success, or from the "
+        "next call if none was in flight then, to the next success or the end of the loads or of the run. A pause that "
+        "continues at the end of the run is a lower bound.",
         _pause(True),
+        label="longest Nuwa write stall",
+        category="duration",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "nuwa.read_pause_s",
         "s",
         "The longest time in which no read of the nuwa loads succeeded, as in nuwa.write_pause_s.",
         _pause(False),
+        label="longest Nuwa read stall",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "nuwa.office_vacant_s",
         "s",
         "Each time that a service which elects its leader through Nuwa (the authority, Pangu's master, FuxiMaster) had "
-        "none: from when the leader died, or stepped down because its session was no longer certain, until the next "
-        "election (nuwa.office_vacant). A service without a leader at the end of the run counts with the time until "
-        "then.",
+        "no working one: from when the leader died, stepped down, was paused or was cut off from Nuwa until the next "
+        "election, or until the same leader continues (nuwa.office_vacant). The time until the first election is left "
+        "out. A service without a leader at the end of the run counts with the time until then.",
         lasted("nuwa.office_vacant"),
+        label="service without a leader",
+        category="failure",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -142,10 +176,18 @@ METRICS: tuple[Metric, ...] = (
         "(nuwa.session_expired). A session whose client died or gave it up and that had not expired counts with the time "
         "from then until the end of the run.",
         _session_expiry_s,
+        label="time to expire a Nuwa session",
+        category="duration",
         statistics=True,
     ),
     Metric(
-        "nuwa.sessions_expired_count", "", "Sessions that the leader declared expired.", count("nuwa.session_expired")
+        "nuwa.sessions_expired_count",
+        "",
+        "Sessions that the leader declared expired.",
+        count("nuwa.session_expired"),
+        label="expired Nuwa sessions",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "nuwa.server_replacement_s",
@@ -153,12 +195,18 @@ METRICS: tuple[Metric, ...] = (
         "Time from the operator's order to add, remove or replace a server until that was done (nuwa.server_replaced: "
         "time_s - start_s). A change that has not ended counts with the time until the end of the run.",
         lasted("nuwa.server_replaced"),
+        label="Nuwa membership change",
+        category="duration",
+        better="lower",
+        headline=("max",),
         statistics=True,
     ),
     Metric(
         "nuwa.watches_fired_count",
         "",
-        "Notifications of changes that clients received from their watches.",
+        "Notifications of changes that clients received from their watches, the platform's own clients included.",
         count("nuwa.watch_fired"),
+        label="Nuwa watch events of all clients",
+        category="total",
     ),
 )

@@ -25,10 +25,12 @@ class LeaderDeposed(Fact):
 
 @fact("replog.leader_absent", canonical=False)
 class LeaderAbsent(Fact):
-    """A log has a leader again. It had none since ``start_ns``, when the last one died or was deposed."""
+    """A log has a working leader again. It had none since ``start_ns``, when the last one died, was deposed, was paused
+    or lost its majority. ``elected``: whether an election ended that; otherwise the same leader continues."""
 
     group: str
     start_ns: int
+    elected: bool
 
 
 @fact("replog.member_recovered")

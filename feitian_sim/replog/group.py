@@ -7,6 +7,8 @@ from typing import TYPE_CHECKING
 from feitian_sim.replog.durability_trace import Texts
 
 if TYPE_CHECKING:
+    from feitian_sim.hardware import Machine
+    from feitian_sim.hardware.network import Network
     from feitian_sim.replog.replicated_log import ReplicatedLog
     from feitian_sim.replog.vacancy import Vacancy
 
@@ -15,7 +17,7 @@ class Group:
     """Members by number, each with its address ``tcp://machine:port``.
 
     ``first_leader``: the member that leads the group at time 0, as if it had been running before. ``running`` serves
-    only heartbeat elision (:mod:`.heartbeat_elision`); the protocol does not use it.
+    only heartbeat elision (:mod:`.heartbeat_elision`) and measurement; the protocol does not use it.
     """
 
     def __init__(self, name: str, addresses: dict[int, str], first_leader: int | None = None) -> None:
@@ -39,6 +41,12 @@ class Group:
     def number_of(self, address: str) -> int | None:
         """The number of the member that listens at ``address``."""
         return self._numbers.get(address)
+
+    def is_cut_off(self, machine: Machine, network: Network) -> bool:
+        """Whether the network keeps a machine from exchanging messages with a majority of the running members."""
+        others = [member.machine for member in self.running.values()]
+        reached = sum(network.connected(machine, other) and network.connected(other, machine) for other in others)
+        return bool(others) and 2 * reached <= len(others)
 
     def admit(self, number: int, address: str) -> None:
         """Add the address of a newcomer, which may become a member."""

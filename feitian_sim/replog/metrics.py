@@ -8,23 +8,32 @@ from feitian_sim.kernel.metric import Measured, Metric, Tables, lasted
 
 
 def elections(tables: Tables) -> Measured:
-    """Leaders elected after the start."""
-    return float(np.sum(tables.column("replog.leader_elected", "time_s") > 0.0))
+    """Leaders elected after the first of each log."""
+    groups = tables.column("replog.leader_elected", "group").astype(str)
+    return float(len(groups) - len(np.unique(groups)))
 
 
 METRICS: tuple[Metric, ...] = (
     Metric(
         "replog.elections_count",
         "",
-        "Leaders elected after time 0, over all replicated logs (replog.leader_elected).",
+        "Leaders elected after the first, over all replicated logs (replog.leader_elected).",
         elections,
+        label="Paxos leader changes",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "replog.leaderless_s",
         "s",
-        "Each time that a replicated log had no leader: from when its leader died, gave up or was deposed until the next "
-        "election (replog.leader_absent). A log without a leader at the end of the run counts with the time until then.",
+        "Each time that a replicated log had no working leader: from when its leader died, was deposed, was paused or "
+        "lost its majority until a leader works again (replog.leader_absent). The time until the first election is left "
+        "out. A log without a leader at the end of the run counts with the time until then.",
         lasted("replog.leader_absent"),
+        label="Paxos group without a leader",
+        category="failure",
+        better="lower",
+        headline=("max",),
         statistics=True,
     ),
 )

@@ -94,6 +94,7 @@ class ReplicatedLog:
         "_endpoint",
         "_group",
         "_held",
+        "_network",
         "_newcomer",
         "_owner",
         "_proposals",
@@ -134,6 +135,7 @@ class ReplicatedLog:
         self.machine: Machine = endpoint.machine
         self._clock = self.machine.clock
         self._group = group
+        self._network = datacenter.network
         self.me = me
         self.config = config
         self._timer: Timer | None = None
@@ -589,9 +591,19 @@ class ReplicatedLog:
                 self.replica.assume_round(sent_ns, self._elision.numbers)
 
     def _review(self, _: Machine | None = None) -> None:
-        """The state of the data centre has changed: check whether elision may continue."""
+        """The state of the data centre has changed: check whether the leader can work, and elision may continue."""
+        if self._vacancy.holder is self:
+            members, running = self.replica.members, self._group.running
+            reached = sum(self._reaches(running[member]) for member in members if member in running)
+            self._vacancy.review(works=not self._owner.paused and 2 * reached > len(members))
         if self._elision.is_active and not self._elision.is_still_valid(self):
             self._resume_heartbeats()
+
+    def _reaches(self, other: ReplicatedLog) -> bool:
+        reachable = self._network.reachable
+        return (
+            not other._owner.paused and reachable(self.machine, other.machine) and reachable(other.machine, self.machine)
+        )
 
     def _review_group(self) -> None:
         for one in list(self._group.running.values()):

@@ -1,4 +1,4 @@
-"""A vacancy: the time from the loss of a leader to the next election, measured while it lasts."""
+"""A vacancy: the time from the loss of a leader until a leader works again, measured while it lasts."""
 
 from __future__ import annotations
 
@@ -8,31 +8,52 @@ from feitian_sim.kernel import Simulation
 
 
 class Vacancy:
-    """Vacancies of one leadership, which begins vacant. ``fact(name, start_ns)`` is emitted at the end of each.
+    """Vacancies of one leadership. ``fact(name, start_ns, elected)`` is emitted at the end of each.
 
-    A deposed leader that learns of its deposition after the next election leaves no vacancy.
+    A vacancy starts when the leader dies, is deposed, or can no longer work (:meth:`review`), whichever is first. The
+    time until the first election is start-up: it counts only if the run ends before any leader is elected.
     """
 
-    __slots__ = ("_fact", "_holder", "_name", "_number", "_sim", "_since_ns")
+    __slots__ = ("_fact", "_had_leader", "_name", "_number", "_sim", "_since_ns", "holder")
 
     def __init__(self, sim: Simulation, name: str, fact: type[Any]) -> None:
         self._sim = sim
         self._name = name
         self._fact = fact
-        self._holder: object = self
-        self.left(self)
+        #: The last leader that was elected, until it dies or is deposed.
+        self.holder: object = None
+        self._had_leader = False
+        # The number of the unfinished vacancy; None while a leader works.
+        self._number: int | None = None
+        self._start()
 
     def taken(self, holder: object) -> None:
-        """There is a leader now."""
-        if self._holder is None:
-            self._sim.unfinished.end(self._number)
-            if self._sim.now > self._since_ns:
-                self._sim.emit(self._fact(self._name, self._since_ns))
-        self._holder = holder
+        """A leader was elected."""
+        self._end(elected=True)
+        self.holder = holder
+        self._had_leader = True
 
     def left(self, holder: object) -> None:
-        """A leader has died or was deposed."""
-        if holder is self._holder:
-            self._holder = None
+        """A leader has died or was deposed; no effect if another has been elected since."""
+        if holder is self.holder:
+            self.holder = None
+            self._start()
+
+    def review(self, *, works: bool) -> None:
+        """Record whether ``holder`` can work now: it is neither paused nor cut off."""
+        if works:
+            self._end(elected=False)
+        else:
+            self._start()
+
+    def _start(self) -> None:
+        if self._number is None:
             self._since_ns = self._sim.now
             self._number = self._sim.unfinished.begin(self._since_ns, self._fact.kind, self._name)
+
+    def _end(self, *, elected: bool) -> None:
+        if self._number is not None:
+            self._sim.unfinished.end(self._number)
+            self._number = None
+            if self._had_leader and self._sim.now > self._since_ns:
+                self._sim.emit(self._fact(self._name, self._since_ns, elected))

@@ -179,7 +179,7 @@ def _counters(run: StoredRun) -> Iterator[tuple[str, str, Any, Any]]:
         for row, (machine,) in enumerate(run.rows(kind, place)):
             rows_of.setdefault(machine, []).append(row)
         for machine, rows in rows_of.items():
-            for name in (name for name in columns if name not in ("time_s", place)):
+            for name in (name for name in columns if name not in ("time_s", place) and not name.endswith("_seconds")):
                 values = columns[name][rows].astype(np.float64)
                 changes = np.diff(values, prepend=-1) != 0
                 if values.any():

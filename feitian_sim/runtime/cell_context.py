@@ -145,4 +145,6 @@ class CellContext:
 
     def election(self, service: str, directory: str, session_ns: int) -> LeaderElection:
         """The election of the leader of ``nuwa://cell/service``; candidates have sessions of ``session_ns``."""
-        return LeaderElection(self.sim, self.cell(NuwaCell), service, directory, session_ns)
+        election = LeaderElection(self.sim, self.cell(NuwaCell), service, directory, session_ns)
+        self.datacenter.on_change(lambda _: election.review(self.datacenter.network))
+        return election

@@ -12,6 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from feitian_sim.hardware import Machine
+from feitian_sim.hardware.network import Network
 from feitian_sim.kernel import Owner, Simulation
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
@@ -83,6 +84,10 @@ class Candidacy:
         """The address of the process; empty when it is dead."""
         return self._endpoint.address if self._owner.alive else ""
 
+    def can_lead(self, network: Network) -> bool:
+        """Whether the process is neither paused nor cut off from Nuwa; ground truth, for measurement only."""
+        return not self._owner.paused and not self._cell.group.is_cut_off(self._endpoint.machine, network)
+
     def announce(self) -> None:
         """Register the leader's address: it serves from now on."""
         if self._sim.now:
@@ -146,6 +151,12 @@ class LeaderElection:
         else:
             self._enter_before_start(candidacy, endpoint)
         return candidacy
+
+    def review(self, network: Network) -> None:
+        """The data centre has changed: a leader that is paused or cut off from Nuwa leaves a vacancy from now on."""
+        leader = self.vacancy.holder
+        if isinstance(leader, Candidacy):
+            self.vacancy.review(works=leader.can_lead(network))
 
     def candidates(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""

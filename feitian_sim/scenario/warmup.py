@@ -12,10 +12,23 @@ from collections.abc import Sequence
 import numpy as np
 
 from feitian_sim.kernel.metric import Tables
+from feitian_sim.scenario.model import Scenario
 
 _WINDOWS = 1000
 _BATCH = 5
 _COMPLETED = ("pangu.operation", "hardware.request")
+
+
+def sample_times_ns(scenario: Scenario) -> list[int]:
+    """The instants before the end of a run at which samples are taken, ascending.
+
+    One is every ``sample_every``, and one wherever the warm-up can end, so that totals after the warm-up are exact.
+    """
+    ends_ns = [scenario.warmup]
+    if scenario.warmup_rule == "mser-5":
+        ends_ns += [scenario.duration * window // _WINDOWS for window in range(0, _WINDOWS // 2 + 1, _BATCH)]
+    possible_ns = [end_ns for end_ns in ends_ns if scenario.warmup <= end_ns < scenario.duration]
+    return sorted({*range(0, scenario.duration, scenario.sampling_ns), *possible_ns})
 
 
 def found_warmup_s(tables: Tables, least_s: float) -> float:

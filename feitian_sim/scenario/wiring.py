@@ -57,7 +57,7 @@ from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.preload import preload_options
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.warmup import found_warmup_s
+from feitian_sim.scenario.warmup import found_warmup_s, sample_times_ns
 from feitian_sim.workloads import wiring as workloads
 
 
@@ -294,7 +294,7 @@ class Platform:
         tell_installed(self.datacenter)
         tell_roles(sim, self.daemons)
         self.datacenter.emit_disk_use()
-        for time_ns in range(0, scenario.duration, scenario.sampling_ns):
+        for time_ns in sample_times_ns(scenario):
             if not self._runs_on_to(time_ns):
                 break
             self._sample()

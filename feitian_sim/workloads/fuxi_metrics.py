@@ -34,6 +34,10 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "and reads of the partition table included (fuxi.service_request). A request that had not ended counts with the "
         "time until the end of the run.",
         _request_latency,
+        label="Fuxi service request latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
         statistics=True,
     ),
     Metric(
@@ -41,12 +45,19 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "1/s",
         "Requests to services answered, over the time after the warm-up (fuxi.service_request).",
         _requests_per_s,
+        label="Fuxi service throughput",
+        category="rate",
+        better="higher",
     ),
     Metric(
         "fuxi.requests_failed_count",
         "",
         "Requests to services that were not answered by their deadline (fuxi.service_account: failed).",
         total(_REQUESTS, "failed"),
+        label="failed Fuxi service requests",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "fuxi.requests_open_count",
@@ -54,6 +65,8 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "Requests to services that had neither been answered nor failed at the end of the run (fuxi.service_account: "
         "open).",
         total(_REQUESTS, "open"),
+        label="Fuxi service requests in flight",
+        category="level",
     ),
     Metric(
         "fuxi.request_retries_count",
@@ -61,33 +74,75 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "Times that a request to a service was sent again, because another worker had its key or no answer came "
         "(fuxi.service_account: retries).",
         total(_REQUESTS, "retries"),
+        label="Fuxi service request retries",
+        category="total",
+        better="lower",
     ),
     Metric(
-        "fuxi.trace_rows_count", "", "Rows of all traces of jobs that were read: kept and dropped.", total(_READ, "rows")
+        "fuxi.trace_rows_count",
+        "",
+        "Rows of all traces of jobs that were read: kept and dropped.",
+        total(_READ, "rows"),
+        label="job trace rows",
+        category="total",
     ),
     Metric(
-        "fuxi.trace_kept_count", "", "Rows of traces whose jobs are replayed (fuxi.trace_read).", total(_READ, "kept")
+        "fuxi.trace_kept_count",
+        "",
+        "Rows of traces whose jobs are replayed (fuxi.trace_read).",
+        total(_READ, "kept"),
+        label="job trace rows replayed",
+        category="total",
     ),
     Metric(
         "fuxi.trace_dropped_count",
         "",
         "Rows of traces that were left out, for the reasons in fuxi.trace_dropped.",
         total(_READ, "dropped"),
+        label="job trace rows skipped",
+        category="total",
     ),
-    Metric("fuxi.trace_jobs_count", "", "Jobs of traces that are replayed (fuxi.trace_read).", total(_READ, "jobs")),
-    Metric("fuxi.trace_instances_count", "", "Instances of these jobs (fuxi.trace_read).", total(_READ, "instances")),
-    Metric("fuxi.jobs_begun_count", "", "Jobs that loads have submitted (fuxi.load_account).", total(_ACCOUNT, "begun")),
+    Metric(
+        "fuxi.trace_jobs_count",
+        "",
+        "Jobs of traces that are replayed (fuxi.trace_read).",
+        total(_READ, "jobs"),
+        label="jobs replayed from traces",
+        category="total",
+    ),
+    Metric(
+        "fuxi.trace_instances_count",
+        "",
+        "Instances of these jobs (fuxi.trace_read).",
+        total(_READ, "instances"),
+        label="task instances from traces",
+        category="total",
+    ),
+    Metric(
+        "fuxi.jobs_begun_count",
+        "",
+        "Jobs that loads have submitted (fuxi.load_account).",
+        total(_ACCOUNT, "begun"),
+        label="jobs submitted by loads",
+        category="total",
+    ),
     Metric(
         "fuxi.jobs_unanswered_count",
         "",
         "Jobs that loads had submitted and no FuxiMaster had answered at the end of the run (fuxi.load_account: asking).",
         total(_ACCOUNT, "asking"),
+        label="job submissions in flight",
+        category="level",
+        better="lower",
     ),
     Metric(
         "fuxi.jobs_refused_count",
         "",
         "Jobs of loads that the FuxiMaster refused (fuxi.load_account).",
         total(_ACCOUNT, "refused"),
+        label="rejected jobs",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "fuxi.jobs_running_count",
@@ -95,6 +150,8 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "Jobs of loads that the FuxiMaster had accepted and that had not ended at the end of the run "
         "(fuxi.load_account).",
         total(_ACCOUNT, "running"),
+        label="jobs of loads running at the end",
+        category="level",
     ),
     Metric(
         "fuxi.jobs_lost_count",
@@ -102,6 +159,10 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "Jobs of loads that had been accepted, had not ended, and were unknown to the active FuxiMaster at the end of "
         "the run (fuxi.load_account).",
         total(_ACCOUNT, "lost"),
+        label="lost jobs",
+        category="loss",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "fuxi.jobs_unaccounted_count",
@@ -109,5 +170,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         "Jobs submitted by loads less those unanswered, refused, finished, failed and running (fuxi.load_account). 0 "
         "when every job is accounted for.",
         _unaccounted,
+        label="unaccounted jobs",
+        category="balance",
     ),
 )

@@ -26,6 +26,10 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Number of workloads.dropped facts: arrivals of open loads that were not begun.",
         count("workloads.dropped"),
+        label="arrivals dropped by loads",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "workloads.request_wait_s",
@@ -34,6 +38,10 @@ METRICS: tuple[Metric, ...] = (
         "A request that still waits at the end of the run counts with the time since it arrived; so does one that was "
         "lost when its machine crashed, since it will never be served. Requests on a core at the end are left out.",
         _waits,
+        label="request queueing time",
+        category="duration",
+        better="lower",
+        headline=("mean",),
         statistics=True,
     ),
     Metric(
@@ -42,6 +50,10 @@ METRICS: tuple[Metric, ...] = (
         "Time from arrival to departure of each request of a requests load (hardware.request: waited_s + service_s), "
         "after the warm-up. A request that had not left at the end of the run counts with the time since it arrived.",
         _responses,
+        label="request response time",
+        category="duration",
+        better="lower",
+        headline=("mean",),
         statistics=True,
     ),
     *SERVICE_METRICS,

@@ -35,12 +35,20 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Files created or versions written, each acknowledged to a client of a nuwa load, that the servers do not have "
         "at the end of the run (nuwa.account: lost).",
         total("nuwa.account", "lost"),
+        label="lost acknowledged Nuwa writes",
+        category="loss",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "nuwa.failed_count",
         "",
         "Operations of nuwa loads that ended with an error (nuwa.account: failed).",
         total("nuwa.account", "failed"),
+        label="failed Nuwa operations",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "nuwa.lock_wait_s",
@@ -48,6 +56,10 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Time from a client's wish for a lock until it holds it, the time to open a session included "
         "(nuwa.lock_acquired). A client that still waits at the end of the run counts with the time until then.",
         _waited_s,
+        label="Nuwa lock wait",
+        category="duration",
+        better="lower",
+        headline=("p99",),
         statistics=True,
     ),
     Metric(
@@ -56,6 +68,8 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Time for which each lock was held, until it was released or its session was no longer certain (nuwa.lock_held). "
         "A lock that is held at the end of the run counts with the time until then.",
         lasted(_HELD, "start_s", "hold", settled=True),
+        label="Nuwa lock hold time",
+        category="duration",
         statistics=True,
     ),
     Metric(
@@ -63,6 +77,10 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "",
         "Locks that their holder gave up because its session was no longer certain (nuwa.lock_held with how=lost).",
         count(_HELD, if_any=_HELD, how="lost"),
+        label="lost Nuwa locks",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "nuwa.fenced_count",
@@ -70,6 +88,8 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Requests that guarded resources refused because a newer holder of the lock had used them "
         "(nuwa.resource_touched).",
         count(_TOUCHED, if_any=_TOUCHED, accepted=False),
+        label="fenced requests of lock holders",
+        category="failure",
     ),
     Metric(
         "kuafu.rpc_latency_s",
@@ -78,6 +98,10 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "(kuafu.call). A call that had not ended counts with the time until the end of the run; failed calls are in "
         "kuafu.rpc_failed_count.",
         _call_latency,
+        label="RPC load latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
         statistics=True,
     ),
     Metric(
@@ -85,12 +109,20 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "1/s",
         "Calls of the measured rpc loads answered, over the time after the warm-up.",
         _calls_per_s,
+        label="RPC load throughput",
+        category="rate",
+        better="higher",
+        headline=True,
     ),
     Metric(
         "kuafu.rpc_failed_count",
         "",
         "Calls of the measured rpc loads that ended with an error after the warm-up, after all retries (kuafu.call).",
         _calls_failed,
+        label="failed calls of RPC loads",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
         "kuafu.server_held_bytes",
@@ -98,17 +130,27 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "The most bytes of unanswered requests that one server process of an rpc load held at any time "
         "(kuafu.server_held).",
         largest("most_bytes", "kuafu.server_held"),
+        label="peak backlog of an RPC server",
+        category="level",
+        better="lower",
     ),
     Metric(
         "zhongkui.attempts_count",
         "",
         "Unauthorised requests of compromised machines that were answered (zhongkui.attempt).",
         count(_ATTEMPT, if_any=_ATTEMPT),
+        label="attack requests",
+        category="total",
+        headline=True,
     ),
     Metric(
         "zhongkui.unauthorised_count",
         "",
         "Unauthorised requests that a server carried out (zhongkui.attempt: refused is empty).",
         count(_ATTEMPT, if_any=_ATTEMPT, refused=""),
+        label="successful attack requests",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
 )

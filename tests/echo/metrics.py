@@ -10,5 +10,9 @@ METRICS = (
         "",
         "Number of echo.answered facts: echoes that clients received.",
         lambda tables: float(tables.count("echo.answered")),
+        label="echoes answered",
+        category="total",
+        better="higher",
+        headline=True,
     ),
 )

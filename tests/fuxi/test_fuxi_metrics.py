@@ -37,9 +37,11 @@ ROWS: dict[str, tuple[tuple[str, ...], list[tuple[Any, ...]]]] = {
         [(100.0, "a", "map", 4, 10.0, 20.0, 10.0), (300.0, "b", "map", 4, 50.0, 0.0, 10.0)],
     ),
     "fuxi.usage": (
-        ("time_s", "resource", "capacity", "wanted", "planned", "obtained", "used"),
-        [(10.0, "cpu", 100, 300, 90, 80, 70), (20.0, "cpu", 100, 100, 100, 100, 90), (10.0, "memory", 0, 0, 0, 0, 0)],
+        ("time_s", "resource", *(f"{name}_seconds" for name in ("capacity", "wanted", "planned", "obtained", "used"))),
+        [(10.0, "cpu", 1000, 3000, 900, 800, 700), (20.0, "cpu", 2000, 4000, 1900, 1800, 1600),
+         (10.0, "memory", 0, 0, 0, 0, 0)],
     ),
+    "fuxi.quota_restored": (("time_s", "group", "start_s"), [(25.0, "x", 15.0)]),
     "fuxi.quota": (
         ("time_s", "group", "share_ratio", "guaranteed_ratio", "wanted_ratio"),
         [(10.0, "x", 0.3, 0.5, 0.4), (10.0, "y", 0.7, 0.5, 1.0), (20.0, "x", 0.1, 0.5, 0.4),

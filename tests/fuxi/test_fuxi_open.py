@@ -98,8 +98,10 @@ def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> No
 
 def test_a_group_that_is_short_at_the_end_may_wait_for_longer() -> None:
     quota = ("time_s group share_ratio guaranteed_ratio wanted_ratio", [(10.0, "x", 0.1, 0.5, 0.4)])
-    assert isinstance(measured(quota=quota)["fuxi.quota_wait_s"], AtLeast)
-    assert measured(quota=quota)["fuxi.quota_wait_s"] == 90
+    below = ("time_s ends_as what load start_s count", [(100.0, "fuxi.quota_restored", "x", "", 10.0, 1)])
+    wait_s = measured(quota=quota, unfinished=below)["fuxi.quota_wait_s"]
+    assert isinstance(wait_s, AtLeast)
+    assert wait_s == 90
 
 
 def test_workers_that_never_come_up_raise_the_mean_start() -> None:

@@ -45,7 +45,8 @@ def test_traffic_counts_from_the_end_of_the_warmup() -> None:
         "bytes": [0, 0, 70, 7, 90, 9],
     }
     assert measured({"hardware.traffic": traffic})["hardware.cross_rack_bytes"] == 9.0
-    assert measured({"hardware.traffic": traffic}, warmup_s=60.0)["hardware.cross_rack_bytes"] == 2.0
+    assert measured({"hardware.traffic": traffic}, warmup_s=50.0)["hardware.cross_rack_bytes"] == 2.0
+    assert measured({"hardware.traffic": traffic}, warmup_s=75.0)["hardware.cross_rack_bytes"] == 1.0
 
 
 def test_energy_counts_from_the_end_of_the_warmup_in_kwh() -> None:
@@ -55,7 +56,7 @@ def test_energy_counts_from_the_end_of_the_warmup_in_kwh() -> None:
         "joules": [0.0, 0.0, 0.0, 3.6e6, 1.8e6, 0.0, 7.2e6, 3.6e6, 3.6e5],
     }
     assert measured({"hardware.energy": energy})["hardware.energy_kwh"] == pytest.approx(3.1)
-    assert measured({"hardware.energy": energy}, warmup_s=60.0)["hardware.energy_kwh"] == pytest.approx(1.6)
+    assert measured({"hardware.energy": energy}, warmup_s=50.0)["hardware.energy_kwh"] == pytest.approx(1.6)
 
 
 def test_disk_use_is_that_of_the_last_sample() -> None:

@@ -64,23 +64,25 @@ def test_a_pause_lasts_from_the_first_request_and_to_the_end() -> None:
     steady = [("put", float(at), at + 0.5, "") for at in range(0, 100, 2)]
     # The first success comes late.
     assert measured(operations(("put", 0.0, 7.0, ""), *steady[4:]))["nuwa.write_pause_s"] == 7
-    # Nothing succeeds after 10.5 s: requests fail, or nobody answers them.
+    # Between calls no client waits.
+    assert measured(operations(*steady))["nuwa.write_pause_s"] == 0.5
+    # Nothing succeeds from 12 s on: requests fail, or nobody answers them.
     for failing in (
         measured(operations(*steady[:6], *[("put", float(at), at + 1.0, "no-leader") for at in range(12, 99)])),
         measured(operations(*steady[:6]), (12.0,)),
     ):
         assert isinstance(failing["nuwa.write_pause_s"], AtLeast)
-        assert (failing["nuwa.write_pause_s"], most(failing["nuwa.write_pause_s"])) == (89.5, np.inf)
+        assert (failing["nuwa.write_pause_s"], most(failing["nuwa.write_pause_s"])) == (88, np.inf)
 
 
 def test_a_load_that_is_done_does_not_pause() -> None:
     few = operations(("put", 0.0, 1.0, ""), ("put", 2.0, 3.0, ""), ("put", 4.0, 10.0, "no-leader"))
-    assert measured(few, complete=True)["nuwa.write_pause_s"] == 7
-    assert measured(few)["nuwa.write_pause_s"] == 97
+    assert measured(few, complete=True)["nuwa.write_pause_s"] == 6
+    assert measured(few)["nuwa.write_pause_s"] == 96
 
 
 def test_the_last_write_of_a_load_may_still_make_the_longest_pause() -> None:
     pause_s = measured(operations(("put", 0.0, 1.0, ""), ("put", 2.0, 60.0, "")), (61.0,), complete=True)[
         "nuwa.write_pause_s"
     ]
-    assert (pause_s, most(pause_s)) == (59, np.inf)
+    assert (pause_s, most(pause_s)) == (58, np.inf)

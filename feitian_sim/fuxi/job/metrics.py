@@ -181,17 +181,30 @@ def _total(tables: Tables, *names: str) -> float | None:
     return float(sum(np.sum(columns[name]) for columns in found for name in names)) if found else None
 
 
-def _summed(column: str) -> Callable[[Tables], Measured]:
+def _summed(column: str) -> Callable[[Tables], float | None]:
     return lambda tables: _total(tables, column)
 
 
-def _reruns(tables: Tables) -> Measured:
+def _work(total: Callable[[Tables], float | None]) -> Callable[[Tables], Measured]:
+    """A total of the work of jobs: a lower bound while a job is open that is not one of a continuing load."""
+
+    def measured(tables: Tables) -> Measured:
+        found, steady = total(tables), _waited_for(tables, steady=True)
+        return AtLeast(found) if found is not None and any(job not in steady for job in open_jobs(tables)) else found
+
+    return measured
+
+
+def _reruns(tables: Tables) -> float | None:
     columns = tables.columns(_JOB)
     if not columns:
         return None
     # Of a job that failed or is open, it is unknown which instances had a first attempt.
     well = rows(columns, ok=True)
-    return float(np.sum(well["attempts"] - well["instances"] - well["backups"]))
+    # The attempts are those of the last JobMaster, which does not start what it took over from the one before.
+    committed, adopted = (tables.lookup("fuxi.job_started", "job", column) for column in ("committed", "adopted"))
+    taken_over = np.array([committed.get(job, 0) + adopted.get(job, 0) for job in well["job"].tolist()])
+    return float(np.sum(np.maximum(well["attempts"] - well["backups"] - (well["instances"] - taken_over), 0)))
 
 
 def _near(*columns: str) -> Callable[[Tables], Measured]:
@@ -214,7 +227,7 @@ def _phase(column: str) -> Callable[[Tables], Measured]:
     return measured
 
 
-def _scheduled(tables: Tables) -> Measured:
+def _scheduled(tables: Tables) -> float | None:
     if not tables.count(_DECISIONS) and not tables.count(_OPEN):
         return None
     return tables.total(_DECISIONS, "instances") + tables.total(_OPEN, "scheduled")
@@ -227,14 +240,41 @@ _PARTS = {
 }
 
 JOB_METRICS: tuple[Metric, ...] = (
-    Metric("fuxi.jobs_submitted_count", "", "Jobs that the FuxiMaster accepted (fuxi.app_submitted).", _submitted_count),
-    Metric("fuxi.jobs_finished_count", "", "Jobs that succeeded (fuxi.app_ended with ok=true).", _ended_count(True)),
-    Metric("fuxi.jobs_failed_count", "", "Jobs that failed (fuxi.app_ended with ok=false).", _ended_count(False)),
+    Metric(
+        "fuxi.jobs_submitted_count",
+        "",
+        "Jobs that the FuxiMaster accepted (fuxi.app_submitted).",
+        _submitted_count,
+        label="jobs accepted",
+        category="total",
+    ),
+    Metric(
+        "fuxi.jobs_finished_count",
+        "",
+        "Jobs that succeeded (fuxi.app_ended with ok=true).",
+        _ended_count(True),
+        label="jobs succeeded",
+        category="total",
+        better="higher",
+    ),
+    Metric(
+        "fuxi.jobs_failed_count",
+        "",
+        "Jobs that failed (fuxi.app_ended with ok=false).",
+        _ended_count(False),
+        label="failed jobs",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
     Metric(
         "fuxi.jobs_open_count",
         "",
         "Jobs that were submitted and had not ended when the run did, also those that no FuxiMaster has answered.",
         _open_count,
+        label="jobs unfinished at the end",
+        category="level",
+        better="lower",
     ),
     Metric(
         "fuxi.job_completion_s",
@@ -242,6 +282,10 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Time from submission to end of each job that succeeded after the warm-up (fuxi.app_ended). A job that had not "
         "ended counts with the time until the end of the run, also if no FuxiMaster has answered its load yet.",
         _completion,
+        label="job completion time",
+        category="duration",
+        better="lower",
+        headline=("mean", "p95"),
         statistics=True,
     ),
     Metric(
@@ -250,6 +294,10 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.job_completion_s over the job's critical path (fuxi.job_ended: the longest path through its graph, each "
         "task as long as its longest instance computes). A job that had not ended counts with 1, the least possible.",
         _slowdown,
+        label="job slowdown",
+        category="level",
+        better="lower",
+        headline=("p95",),
         statistics=True,
     ),
     Metric(
@@ -259,6 +307,9 @@ JOB_METRICS: tuple[Metric, ...] = (
         "(hardware.work_energy): for each core and second, a core's part of the power of a fully loaded machine, "
         "without GPUs. A job that had not ended counts with its energy so far.",
         _energy,
+        label="energy per job",
+        category="level",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -267,6 +318,9 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Time from a job's submission until its first JobMaster runs (fuxi.app_started less fuxi.app_submitted), after "
         "the warm-up. A job without a JobMaster counts with the time until the end of the run.",
         _master_starts,
+        label="JobMaster start time",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
@@ -276,6 +330,9 @@ JOB_METRICS: tuple[Metric, ...] = (
         "warm-up or had not ended (fuxi.job_ended, fuxi.job_open). Workers that were not ready at the end of the run "
         "count once they have taken longer than that mean; it is then a lower bound.",
         _worker_start,
+        label="worker start time",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "fuxi.instance_overhead_s",
@@ -283,55 +340,95 @@ JOB_METRICS: tuple[Metric, ...] = (
         "Mean difference between the time of an attempt as its JobMaster saw it and its time on the worker, over "
         "attempts that ended (fuxi.job_ended, fuxi.job_open).",
         _mean("instance_overhead_s", "attempts"),
+        label="overhead per task instance",
+        category="duration",
+        better="lower",
     ),
     Metric(
         "fuxi.overhead_ratio",
-        "",
+        "ratio",
         "The sum of the means of fuxi.job_master_start_s, fuxi.worker_start_s and fuxi.instance_overhead_s over the mean "
         "of fuxi.job_completion_s, as in table 2 of the Fuxi paper. Only over what had ended: a ratio of two lower "
         "bounds is no bound.",
         _overhead,
+        label="scheduling overhead of jobs",
+        category="level",
+        better="lower",
     ),
     Metric(
         "fuxi.instances_count",
         "",
         "Instances of all jobs whose JobMaster has started (fuxi.job_ended, fuxi.job_open).",
         _summed("instances"),
+        label="task instances",
+        category="total",
     ),
     Metric(
         "fuxi.attempts_count",
         "",
         "Attempts to run these instances that the last JobMaster of each job started, retries and backups included.",
-        _summed("attempts"),
+        _work(_summed("attempts")),
+        label="task attempts",
+        category="total",
+        better="lower",
     ),
     Metric(
         "fuxi.reruns_count",
         "",
-        "Attempts beyond the first of each instance, backups not counted, of all jobs that succeeded (fuxi.job_ended).",
-        _reruns,
+        "Attempts beyond the first of each instance, backups not counted, of all jobs that succeeded (fuxi.job_ended). "
+        "Only those that the last JobMaster of a job started are known.",
+        _work(_reruns),
+        label="task reruns",
+        category="total",
+        better="lower",
     ),
-    Metric("fuxi.attempts_failed_count", "", "Attempts of these instances that failed.", _summed("failed")),
-    Metric("fuxi.backups_count", "", "Backup instances that were started for these instances.", _summed("backups")),
+    Metric(
+        "fuxi.attempts_failed_count",
+        "",
+        "Attempts of these instances that failed.",
+        _summed("failed"),
+        label="failed task attempts",
+        category="failure",
+        better="lower",
+    ),
+    Metric(
+        "fuxi.backups_count",
+        "",
+        "Backup instances that were started for these instances.",
+        _work(_summed("backups")),
+        label="backup task instances",
+        category="total",
+        better="lower",
+        headline=True,
+    ),
     Metric(
         "fuxi.machine_local_ratio",
-        "",
+        "ratio",
         "Share of the instances with input that ran on a machine with that input (fuxi.job_ended, fuxi.job_open).",
         _near("on_machine"),
+        label="machine-local task instances",
+        category="share",
+        better="higher",
     ),
     Metric(
         "fuxi.rack_local_ratio",
-        "",
+        "ratio",
         "Share of the instances with input that ran on a machine, or in a rack, with that input (fuxi.job_ended, "
         "fuxi.job_open).",
         _near("on_machine", "in_rack"),
+        label="rack-local task instances",
+        category="share",
+        better="higher",
     ),
     *(
         Metric(
             f"fuxi.instance_{phase}_ratio",
-            "",
+            "ratio",
             f"Share of the time on workers that instances spent {words}; over instances that ended, of tasks that ended "
             "after the warm-up or had not ended (fuxi.task_phases).",
             _phase(f"{phase}_s"),
+            label=f"instance time in {phase} phase",
+            category="share",
         )
         for phase, words in _PARTS.items()
     ),
@@ -342,12 +439,17 @@ JOB_METRICS: tuple[Metric, ...] = (
         "core included; simultaneous decisions count once (fuxi.job_decisions). Over jobs that ended after the warm-up; "
         "a job that had not ended counts with its time so far (fuxi.job_open).",
         _deciding,
+        label="JobMaster scheduling time",
+        category="duration",
+        better="lower",
         statistics=True,
     ),
     Metric(
         "fuxi.instances_scheduled_count",
         "",
         "Instances that JobMasters gave to workers, backups and reruns included (fuxi.job_decisions, fuxi.job_open).",
-        _scheduled,
+        _work(_scheduled),
+        label="task instances scheduled",
+        category="total",
     ),
 )

@@ -345,6 +345,7 @@ class Applications:
         """The end is kept: whatever the application has left is ended."""
         context = self._context
         app = context.apps.pop(record.app)
+        context.changed_apps[record.app] = None
         context.outcomes[record.app] = (record.ok, record.why)
         for ticket in app.asked:
             context.do(Reply(ticket, Heard(context.epoch)))

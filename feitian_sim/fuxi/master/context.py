@@ -168,6 +168,10 @@ class MasterContext:
         self.is_checked = False
         #: Called for each machine that is granted to an application for its master.
         self.on_master_granted: Callable[[AppState, MachineState, int], object] = _nobody
+        #: For an observer, which empties them: applications whose unacknowledged grants may have changed, and machines
+        #: whose standing or received reports may have.
+        self.changed_apps: dict[str, None] = {}
+        self.changed_machines: dict[int, None] = {}
         self._effects: list[Effect] = []
         self._machines_to_tell: dict[int, None] = {}
         self._apps_to_tell: dict[str, None] = {}
@@ -217,7 +221,7 @@ class MasterContext:
                 app.grants.add(move.unit, machine.name, move.count)
                 if move.count > 0:
                     unit.outstanding -= move.count
-                self._apps_to_tell[move.app] = None
+                self.tell_app(move.app)
             self._machines_to_tell[move.machine] = None
 
     def _tell_grant(self, move: Move, machine: MachineState, now_ns: int) -> None:
@@ -277,7 +281,7 @@ class MasterContext:
 
     def tell_app(self, app: str) -> None:
         """The application's outbox may have something to send."""
-        self._apps_to_tell[app] = None
+        self._apps_to_tell[app] = self.changed_apps[app] = None
 
     @property
     def has_messages(self) -> bool:

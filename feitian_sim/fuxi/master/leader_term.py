@@ -7,7 +7,7 @@ machine or an application gets one message for all of them. Hard state is writte
 
 from __future__ import annotations
 
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable
 from functools import partial
 
@@ -29,7 +29,10 @@ _DECIDING = (Demand, Register, Submit, Ended)
 
 
 class LeaderTerm:
-    """The term of an elected FuxiMaster. ``step_down()`` is called when it could not write to Nuwa."""
+    """The term of an elected FuxiMaster. ``step_down()`` is called when it could not write to Nuwa.
+
+    ``on_change()`` is called after each change of its state, for an observer.
+    """
 
     def __init__(
         self,
@@ -40,6 +43,7 @@ class LeaderTerm:
         config: FuxiConfig,
         elected_ns: int,
         step_down: Callable[[], object],
+        on_change: Callable[[], object],
     ) -> None:
         self._sim = sim
         self._machine = process.machine
@@ -49,6 +53,9 @@ class LeaderTerm:
         self._config = config
         self._elected_ns = elected_ns
         self._step_down = step_down
+        self._on_change = on_change
+        #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
+        self.waiting_news: Counter[tuple[str, int]] = Counter()
         # It ends before its process does when another is elected.
         self._owner = sim.owner(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
         self._owner.whole = process.owner
@@ -89,6 +96,7 @@ class LeaderTerm:
 
     def end(self) -> None:
         """Another FuxiMaster may have been elected: end everything that is under way."""
+        self.sample()
         self._process.forget_death(self._end_with)
         self._owner.kill()
         calls, self._calls = self._calls, {}
@@ -105,7 +113,20 @@ class LeaderTerm:
         self._tickets += 1
         self._calls[self._tickets] = (call, self._sim.now)
         self._queue.append(self._tickets)
+        if self._count_news(call.message, 1):
+            self._on_change()
         self._work()
+
+    def _count_news(self, message: object, count: int) -> bool:
+        """Count a report of freed resources into or out of ``waiting_news``; False for any other message."""
+        if not isinstance(message, News) or not message.freed:
+            return False
+        key, context = (message.machine, message.seq), self.core.context
+        self.waiting_news[key] += count
+        if not self.waiting_news[key]:
+            del self.waiting_news[key]
+        context.changed_machines[context.index[message.machine]] = None
+        return True
 
     def _work(self) -> None:
         config = self._config
@@ -119,6 +140,8 @@ class LeaderTerm:
                 self._expired += 1
                 self._expired_ns += waited_ns
                 self._longest_ns = max(self._longest_ns, waited_ns)
+                if self._count_news(call.message, -1):
+                    self._on_change()
                 call.expire()
                 continue
             message = call.message
@@ -136,6 +159,7 @@ class LeaderTerm:
         self._threads.change(-1)
         call, arrived_ns = self._calls[ticket]
         message = call.message
+        self._count_news(message, -1)
         self._note(type(message).__name__, self._sim.now - arrived_ns)
         if isinstance(message, AskStatus | AwaitDrain) and message.is_answered_later:
             # Without an answer its caller would take the FuxiMaster to be dead.
@@ -154,11 +178,6 @@ class LeaderTerm:
         self._longest_ns = max(self._longest_ns, latency_ns)
         if self._sim.facts.wants(Decided):
             self._sim.emit(Decided(request, latency_ns))
-
-    def waiting_news(self) -> set[tuple[str, int]]:
-        """Reports of Tubos, by machine and number, that have arrived and not been decided on."""
-        messages = [call.message for call, _ in self._calls.values()]
-        return {(message.machine, message.seq) for message in messages if isinstance(message, News)}
 
     def sample(self) -> None:
         """Emit what was decided since the last time."""
@@ -199,6 +218,7 @@ class LeaderTerm:
             self._told_ready = True
             rebuild_ns = self._sim.now - self._elected_ns
             self._sim.emit(MasterReady(self._machine.name, self.epoch, rebuild_ns, self.core.heard_at_settling))
+        self._on_change()
 
     def _answer(self, effect: Reply | Refuse) -> None:
         entry = self._calls.pop(effect.ticket, None)

@@ -59,6 +59,7 @@ class Machines:
         machine.incarnation, machine.boot = message.incarnation, message.boot
         machine.health = message.health
         machine.heard = message.seq if message.epoch == context.epoch else 0
+        context.changed_machines[machine.index] = None
         if rebooted:
             self.lose(machine, now_ns)
         if machine.standing == "lost" and (message.running or message.masters):
@@ -197,6 +198,7 @@ class Machines:
         context = self._context
         was_up = machine.standing == "up"
         machine.standing = "lost"
+        context.changed_machines[machine.index] = None
         context.emit(MachineGivenUp(machine.name, context.epoch))
         machine.allow.reset()
         machine.ends.clear()

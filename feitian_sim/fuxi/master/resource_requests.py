@@ -36,6 +36,7 @@ class ResourceRequests:
         elif message.epoch == 0:
             # A master that has just begun gets everything with the answer.
             app.grants.reset()
+        context.changed_apps[app.name] = None
         self._applications.note_registration(app, message, now_ns)
         wrong = self._define(app, message.demands)
         if wrong:

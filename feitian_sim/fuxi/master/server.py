@@ -50,7 +50,8 @@ REQUESTS: dict[type, Need] = {
 class FuxiMasterParts:
     """The parts that the FuxiMasters of a cell share.
 
-    ``core_of(recovered, epoch, now)`` makes a deciding core; ``on_turn()`` is called when a term has begun or ended.
+    ``core_of(recovered, epoch, now)`` makes a deciding core; ``on_turn()`` is called when a term has begun or ended,
+    ``on_change()`` after each change of a term's state.
     """
 
     kuafu: Kuafu
@@ -60,6 +61,7 @@ class FuxiMasterParts:
     shelf: DescriptionStore
     core_of: Callable[[Recovered, int, int], Master]
     on_turn: Callable[[], object]
+    on_change: Callable[[], object]
 
 
 class FuxiMasterServer(ElectedServer[LeaderTerm]):
@@ -108,7 +110,9 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         parts = self._parts
         core = parts.core_of(recovered, epoch, self._sim.now)
         writer = Writer(self.client, parts.shelf)
-        self.term = LeaderTerm(self._sim, self.process, core, writer, parts.config, self._elected_ns, self.step_down)
+        self.term = LeaderTerm(
+            self._sim, self.process, core, writer, parts.config, self._elected_ns, self.step_down, parts.on_change
+        )
         self.term.begin()
         parts.on_turn()
         self.announce()

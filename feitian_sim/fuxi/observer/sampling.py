@@ -3,27 +3,54 @@
 The counts are those of the Fuxi paper (VLDB 2014, fig. 10): what the FuxiMaster has granted, what application masters
 know that they hold, and what Tubos have as processes. They differ by what is on its way. Without a FuxiMaster the grants
 are those that the Tubos still have: the next FuxiMaster rebuilds its state from them.
+
+The counts are updated and integrated over time at each change, from the machines and applications that have changed. So
+their time averages do not depend on ``sample_every``, and idle machines cost nothing.
 """
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from functools import partial
 
-from feitian_sim.fuxi.facts import QuotaSampled, UsageSampled
+from feitian_sim.fuxi.facts import QuotaRestored, QuotaSampled, UsageSampled
 from feitian_sim.fuxi.machine_host import MachineHost
 from feitian_sim.fuxi.master.leader_term import LeaderTerm
 from feitian_sim.fuxi.observer.masters import ActiveMaster
 from feitian_sim.fuxi.process_table import ProcessCounts
 from feitian_sim.fuxi.resources import Vector, other_than
+from feitian_sim.fuxi.scheduler.quota import Group
 from feitian_sim.fuxi.shortage import shortages
 from feitian_sim.fuxi.trace_facts import MachineBooked
 from feitian_sim.hardware.facts import MachineSwitchedOff, MachineSwitchedOn
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import SECOND, Simulation
+
+#: A group is below its quota when more than this share of the cell is missing. Less may be one unit that does not fit.
+_QUOTA_SLACK = 0.02
+#: Resources as counts of vectors.
+_Amounts = list[tuple[Vector, int]]
+#: Of one resource: capacity, wanted, planned, obtained, used.
+_Level = tuple[int, int, int, int, int]
+
+
+class _Sum:
+    """A sum of resources over parts (machines or applications), each of which can be replaced."""
+
+    def __init__(self, width: int) -> None:
+        self.total = [0] * width
+        self._parts: dict[int | str, _Amounts] = {}
+
+    def set(self, part: int | str, amounts: _Amounts) -> None:
+        for vector, count in self._parts.pop(part, ()):
+            _add(self.total, vector, -count)
+        for vector, count in amounts:
+            _add(self.total, vector, count)
+        if amounts:
+            self._parts[part] = amounts
 
 
 class Sampling:
-    """Takes the samples of one cell."""
+    """Integrates the usage of one cell over time, and takes its samples."""
 
     def __init__(
         self,
@@ -37,21 +64,153 @@ class Sampling:
         self._active_master = active_master
         self._hosts = hosts
         self._capacities = capacities
-        # The sum of the capacities of machines in service, until one is switched on or off.
-        self._capacity: list[int] | None = None
-        for what in (MachineSwitchedOff, MachineSwitchedOn):
-            sim.facts.subscribe(what, self._forget_capacity)
-        # Positions of the machines that have changed since the last sample or whose Tubo has news, and of those on which
-        # applications may have something.
-        self._changed = dict.fromkeys(range(len(hosts)))
-        self._occupied: dict[int, None] = {}
+        self._names = names
+        # Without the resources of which there is always plenty.
+        self._places = [place for place, name in enumerate(names) if not name.startswith(other_than(""))]
+        self._positions = {host.machine.name: position for position, host in enumerate(hosts)}
+        self._capacity = _Sum(len(names))
         self._counts = ProcessCounts()
         for position, host in enumerate(hosts):
+            self._capacity.set(position, [] if host.machine.is_switched_off else [(capacities[position], 1)])
             host.table.counts = self._counts
-            host.table.on_change = partial(self._changed.__setitem__, position, None)
-        self._names = names
-        # What was granted and waited for in the last sample with a FuxiMaster.
+            changed = partial(self._machine_changed, position)
+            host.table.observers.append(changed)
+            host.tubo.process.on_death.append(changed)
+        sim.facts.subscribe(MachineSwitchedOff, lambda _, fact: self._switched(fact.machine, 0))
+        sim.facts.subscribe(MachineSwitchedOn, lambda _, fact: self._switched(fact.machine, 1))
+        # Positions of the machines that have applications or unacknowledged reports, and maybe of some more.
+        self._in_use: dict[int, None] = {}
+        # The term of the FuxiMaster that grants; None while there is none.
+        self._term: LeaderTerm | None = None
+        self._reset_sums()
+        # What is granted or waited for, as the last FuxiMaster knew it.
         self._wanted = [0] * len(names)
+        self._levels: list[_Level] = [(0, 0, 0, 0, 0) for _ in self._places]
+        # The integrals of the levels from time 0 until ``_since_ns``, in units times nanoseconds.
+        self._integrals = [[0] * 5 for _ in self._places]
+        self._since_ns = sim.now
+        # Groups that are below their quota: since when, and the number of that unfinished wait.
+        self._below_quota: dict[str, tuple[int, int]] = {}
+        self._update_levels()
+
+    def _reset_sums(self) -> None:
+        # Free resources that the FuxiMaster counts as granted, and the part whose report waits in its queue.
+        self._freed, self._reported = _Sum(len(self._names)), _Sum(len(self._names))
+        # Grants that applications have not received.
+        self._coming = _Sum(len(self._names))
+        # What Tubos allow applications; kept only while no FuxiMaster grants.
+        self._allowed = _Sum(len(self._names))
+
+    # Changes
+
+    def _switched(self, machine: str, count: int) -> None:
+        position = self._positions.get(machine)
+        if position is not None:
+            self._capacity.set(position, [(self._capacities[position], count)])
+            self.update()
+
+    def _machine_changed(self, position: int) -> None:
+        self._in_use[position] = None
+        if self._sim.facts.wants(UsageSampled):
+            self._count_machine(position)
+            self._update_levels()
+
+    def update(self) -> None:
+        """Account for a change in the state of a FuxiMaster, or of which one is active."""
+        if not self._sim.facts.wants(UsageSampled):
+            return
+        term = self._active_master.term
+        if term is not None and not term.core.settled:
+            term = None
+        if term is not self._term:
+            self._term = term
+            self._reset_sums()
+            for position in tuple(self._in_use):
+                self._count_machine(position)
+        if term is not None:
+            self._count_changes(term)
+        self._update_levels()
+
+    def _count_changes(self, term: LeaderTerm) -> None:
+        context = term.core.context
+        for position in context.changed_machines:
+            self._count_machine(position)
+        context.changed_machines.clear()
+        for name in context.changed_apps:
+            app, coming = context.apps.get(name), []
+            if app is not None:
+                coming = [(app.units[unit].vector, count) for unit, count in app.grants.coming().items()]
+            self._coming.set(name, coming)
+        context.changed_apps.clear()
+        for group in context.scheduler.groups.values():
+            if group.name in self._below_quota or (group.config.minimum and any(group.wanted)):
+                self._check_quota(group, context.scheduler.capacity())
+
+    def _count_machine(self, position: int) -> None:
+        host, term = self._hosts[position], self._term
+        news = host.tubo.news
+        if host.table.is_empty and (news is None or (news.under_way is None and not news.pending)):
+            self._in_use.pop(position, None)
+        if term is None:
+            units = [unit for app in host.table.live for unit in app.units.values()]
+            self._allowed.set(position, [(unit.vector, unit.allowed + unit.returning) for unit in units])
+            return
+        machine, vector_on = term.core.context.machines[position], term.core.context.scheduler.vector_on
+        freed: _Amounts = []
+        reported: _Amounts = []
+        if news is not None and machine.standing == "up":
+            freed = [(vector_on(position, app, unit), count) for app, unit, count in news.untold()]
+            report = news.under_way
+            if report is not None and report.seq > machine.heard:
+                sent = [(vector_on(position, part.app, part.unit), part.count) for part in report.freed]
+                freed += sent
+                if (report.machine, report.seq) in term.waiting_news:
+                    reported = sent
+        self._freed.set(position, freed)
+        self._reported.set(position, reported)
+
+    def _update_levels(self) -> None:
+        groups = self._term.core.context.scheduler.groups.values() if self._term is not None else None
+        levels: list[_Level] = []
+        for place in self._places:
+            if groups is None:
+                planned = known = self._allowed.total[place]
+            else:
+                granted = waiting = 0
+                for group in groups:
+                    granted += group.used[place]
+                    waiting += group.wanted[place]
+                self._wanted[place] = granted + waiting
+                planned = granted - self._reported.total[place]
+                known = granted - self._coming.total[place] - self._freed.total[place]
+            held, ending = self._counts.held[place], self._counts.ending[place]
+            wanted = max(self._wanted[place], planned)
+            levels.append((self._capacity.total[place], wanted, planned, max(held, known) - ending, held - ending))
+        if levels != self._levels:
+            self._integrate()
+            self._levels = levels
+
+    def _integrate(self) -> None:
+        elapsed_ns = self._sim.now - self._since_ns
+        if elapsed_ns:
+            self._since_ns = self._sim.now
+            for integrals, level in zip(self._integrals, self._levels, strict=True):
+                for column, amount in enumerate(level):
+                    integrals[column] += amount * elapsed_ns
+
+    def _check_quota(self, group: Group, capacity: Vector) -> None:
+        share, wanted = _shares(group, capacity)
+        is_below = min(group.config.minimum, wanted) - share > _QUOTA_SLACK
+        sim, name = self._sim, group.name
+        if is_below and name not in self._below_quota:
+            self._below_quota[name] = sim.now, sim.unfinished.begin(sim.now, QuotaRestored.kind, name)
+        elif not is_below and name in self._below_quota:
+            since_ns, number = self._below_quota.pop(name)
+            sim.unfinished.end(number)
+            if sim.now > since_ns:
+                sim.emit(QuotaRestored(name, since_ns))
+
+    # Facts
 
     def sample(self) -> None:
         """Emit the samples of this instant; only the usage while no FuxiMaster serves."""
@@ -59,90 +218,15 @@ class Sampling:
         if term is not None:
             term.sample()
         if self._sim.facts.wants(UsageSampled):
-            self._usage(term)
+            self.update()
+            self._integrate()
+            for place, level, integrals in zip(self._places, self._levels, self._integrals, strict=True):
+                self._sim.emit(UsageSampled(self._names[place], *level, *[total / SECOND for total in integrals]))
         if term is not None and self._sim.facts.wants(QuotaSampled):
-            self._quota(term)
-
-    def _usage(self, term: LeaderTerm | None) -> None:
-        self._look_at_changed()
-        used, ending = self._resources(self._counts.held), self._resources(self._counts.ending)
-        if term is not None and term.core.settled:
-            self._wanted, planned, held = self._granted(term)
-        else:
-            planned = held = self._allowed()
-        capacity = self._capacity = self._capacity or self._in_service()
-        for place, name in enumerate(self._names):
-            if name.startswith(other_than("")):
-                # There is always plenty of it.
-                continue
-            self._sim.emit(
-                UsageSampled(
-                    resource=name,
-                    capacity=capacity[place],
-                    wanted=max(self._wanted[place], planned[place]),
-                    planned=planned[place],
-                    obtained=max(used[place], held[place]) - ending[place],
-                    used=used[place] - ending[place],
-                )
-            )
-
-    def _forget_capacity(self, _time_ns: int, _fact: object) -> None:
-        self._capacity = None
-
-    def _in_service(self) -> list[int]:
-        capacity = [0] * len(self._names)
-        for host, vector in zip(self._hosts, self._capacities, strict=True):
-            if not host.machine.is_switched_off:
-                _add(capacity, vector, 1)
-        return capacity
-
-    def _look_at_changed(self) -> None:
-        """Note which of the changed machines are in use. Look no more at those whose Tubo has no news."""
-        for position in tuple(self._changed):
-            host = self._hosts[position]
-            if host.table.is_empty:
-                self._occupied.pop(position, None)
-            else:
-                self._occupied[position] = None
-            news = host.tubo.news
-            if news is None or (news.under_way is None and not news.pending):
-                del self._changed[position]
-
-    def _granted(self, term: LeaderTerm) -> tuple[list[int], list[int], list[int]]:
-        """By the FuxiMaster's count: what is granted or waited for, what is granted, and what applications know of it."""
-        scheduler = term.core.context.scheduler
-        names = self._names
-        granted = scheduler.used()
-        wanted, coming = list(granted), [0] * len(names)
-        for name, unit, count, _ in scheduler.waiting():
-            _add(wanted, _vector(term, name, unit), count)
-        for app in term.core.context.apps.values():
-            for unit, count in app.grants.coming().items():
-                _add(coming, app.units[unit].vector, count)
-        told, free = self._free(term, len(names))
-        planned = [amount - returned for amount, returned in zip(granted, told, strict=True)]
-        known = [amount - untold - ended for amount, untold, ended in zip(granted, coming, free, strict=True)]
-        return wanted, planned, known
-
-    def _free(self, term: LeaderTerm, width: int) -> tuple[list[int], list[int]]:
-        """Free resources that count as granted: the part whose report waits at the FuxiMaster, and all of it."""
-        told, free = [0] * width, [0] * width
-        context, waiting = term.core.context, term.waiting_news()
-        for host in map(self._hosts.__getitem__, self._changed):
-            news, machine = host.tubo.news, context.machines[host.machine.index]
-            if news is None or machine.standing != "up":
-                continue
-            for app, unit, count in news.untold():
-                _add(free, context.scheduler.vector_on(machine.index, app, unit), count)
-            way = news.under_way
-            if way is None or way.seq <= machine.heard:
-                continue
-            for one in way.freed:
-                vector = context.scheduler.vector_on(machine.index, one.app, one.unit)
-                _add(free, vector, one.count)
-                if (way.machine, way.seq) in waiting:
-                    _add(told, vector, one.count)
-        return told, free
+            scheduler = term.core.context.scheduler
+            for name, group in scheduler.groups.items():
+                share, wanted = _shares(group, scheduler.capacity())
+                self._sim.emit(QuotaSampled(name, share, group.config.minimum, wanted))
 
     def tell_open(self) -> None:
         """At the end of the run: emit the requests that the FuxiMaster had not handled, and the units that wait."""
@@ -168,51 +252,16 @@ class Sampling:
                 at_tubo, held = (unit.allowed + unit.returning, unit.held) if unit is not None else (0, 0)
                 self._sim.emit(MachineBooked(host.machine.name, *key, counted.get(key, 0), at_tubo, held))
 
-    def _resources(self, counts: Mapping[Vector, int]) -> list[int]:
-        """The resources of so many processes of each vector."""
-        amounts = [0] * len(self._names)
-        for vector, count in counts.items():
-            _add(amounts, vector, count)
-        return amounts
-
-    def _allowed(self) -> list[int]:
-        """The resources that Tubos allow applications. It looks at all of them, but only while no FuxiMaster serves."""
-        allowed = [0] * len(self._names)
-        for host in map(self._hosts.__getitem__, self._occupied):
-            for app in host.table.live:
-                for unit in app.units.values():
-                    _add(allowed, unit.vector, unit.allowed + unit.returning)
-        return allowed
-
-    def _quota(self, term: LeaderTerm) -> None:
-        scheduler = term.core.context.scheduler
-        capacity = scheduler.capacity()
-        wanted: dict[str, list[int]] = {name: list(group.used) for name, group in scheduler.groups.items()}
-        for name, unit, count, _ in scheduler.waiting():
-            app = term.core.context.apps.get(name)
-            if app is not None:
-                _add(wanted[app.record.group], _vector(term, name, unit), count)
-        for name, group in scheduler.groups.items():
-            self._sim.emit(
-                QuotaSampled(
-                    group=name,
-                    share_ratio=_dominant(group.used, capacity),
-                    guaranteed_ratio=group.config.minimum,
-                    wanted_ratio=_dominant(wanted[name], capacity),
-                )
-            )
-
 
 def _add(amounts: list[int], vector: Sequence[int], count: int) -> None:
     for place, amount in enumerate(vector):
         amounts[place] += amount * count
 
 
-def _vector(term: LeaderTerm, name: str, unit: int) -> Sequence[int]:
-    """The resources of one process of an application's unit; unit 0 is the application master."""
-    app = term.core.context.apps.get(name)
-    book = app.units.get(unit) if app is not None else None
-    return book.vector if book is not None else term.core.context.config.master_unit
+def _shares(group: Group, capacity: Vector) -> tuple[float, float]:
+    """The dominant share of the cell that a group has, and the share that it would have with all that it waits for."""
+    wanted = [used + more for used, more in zip(group.used, group.wanted, strict=True)]
+    return _dominant(group.used, capacity), _dominant(wanted, capacity)
 
 
 def _dominant(amounts: Sequence[int], capacity: Sequence[int]) -> float:

@@ -130,6 +130,11 @@ class Unit:
         #: Queue -> its valid entry there (see :mod:`.wait_queue`).
         self.entries: dict[int, Entry] = {}
 
+    def want(self, count: int) -> None:
+        """Set how many more are wanted."""
+        add(self.group.wanted, self.shape, count - self.wanted)
+        self.wanted = count
+
     def prefer(self, machine: int, still: bool) -> None:
         """Note in ``preferred_mask`` whether a machine is preferred."""
         bit = 1 << machine

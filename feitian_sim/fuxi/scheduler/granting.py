@@ -122,7 +122,7 @@ class Granting:
         """Record a grant."""
         self._accounting.take(unit, machine, count)
         moves.add(unit, machine.index, count)
-        unit.wanted -= count
+        unit.want(unit.wanted - count)
         is_preferred = machine.index in unit.preferred_machines
         self._tree.served(unit, machine.index, count)
         if is_preferred:

@@ -51,7 +51,8 @@ class Group:
     """The state of one quota group. Amounts are in the order of the cell's dimensions.
 
     ``used``: everything that its applications hold, with what is returning. ``returning``: the part of ``used`` that is
-    being given back. ``claimed``: what is reserved for it, in addition to ``used``.
+    being given back. ``claimed``: what is reserved for it, in addition to ``used``. ``wanted``: what its
+    units wait for.
     """
 
     __slots__ = (
@@ -66,6 +67,7 @@ class Group:
         "returning",
         "used",
         "users",
+        "wanted",
     )  # fmt: skip
 
     def __init__(self, config: QuotaGroupConfig, dimensions: int) -> None:
@@ -75,6 +77,7 @@ class Group:
         self.used = [0] * dimensions
         self.returning = [0] * dimensions
         self.claimed = [0] * dimensions
+        self.wanted = [0] * dimensions
         self.minimum = [0] * dimensions
         #: Priority -> how many units of it are held, without those that are returning.
         self.holding: dict[int, int] = {}

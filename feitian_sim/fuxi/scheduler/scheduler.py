@@ -148,7 +148,7 @@ class Scheduler:
             return []
         context.ended = True
         for unit in list(context.units.values()):
-            unit.wanted = 0
+            unit.want(0)
             self._tree.settle(unit)
             self._granting.trim_claims(unit)
             self._forget_if_done(unit)
@@ -167,7 +167,10 @@ class Scheduler:
                 raise UnitRefused(f"{app}: the resources of unit {unit} cannot change while it runs")
             self._tree.leave(known)
             self._accounting.index.forget(known.shape)
-            known.shape = self._shape(app, unit, vector)
+            wanted, shape = known.wanted, self._shape(app, unit, vector)
+            known.want(0)
+            known.shape = shape
+            known.want(wanted)
         if priority != known.priority:
             self._tree.leave(known)
             holding = known.group.holding
@@ -344,9 +347,9 @@ class Scheduler:
     def _change(self, unit: Unit, change: UnitDemand, now_ns: int, totals: bool) -> None:
         before = unit.wanted
         if totals:
-            unit.wanted = 0
+            unit.want(0)
             unit.forget_preferences()
-        unit.wanted = max(0, unit.wanted + change.wanted)
+        unit.want(max(0, unit.wanted + change.wanted))
         if unit.wanted and not before:
             self._tree.leave(unit)
             unit.waits_since(now_ns)

@@ -46,6 +46,14 @@ class PartitionUnloaded(Fact):
     closed_ns: int
 
 
+@fact("fuxi.workers_isolated", canonical=False)
+class WorkersIsolated(Fact):
+    """From now on the workers of a machine are paused or cut off from most of Nuwa's servers, or are no longer."""
+
+    machine: str
+    is_isolated: bool
+
+
 @fact("fuxi.partition_moved")
 class PartitionMoved(Fact):
     """The table assigns a partition to a worker: ``placed`` (it had no owner), ``moved`` (the owner released it), or

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 from typing import Any
 
 import numpy as np
@@ -21,7 +22,8 @@ def _failed(tables: Tables) -> Measured:
     submitted = rows(tables.columns("fuxi.app_submitted"), app_kind="service")
     if not submitted or not len(submitted["app"]):
         return None
-    return float(tables.count("fuxi.app_ended", ok=False, app=tuple(submitted["app"].tolist())))
+    ended = _tuples(tables, "fuxi.app_ended", "why", ok=False, app=tuple(submitted["app"].tolist()))
+    return float(sum(why != "stopped" for (why,) in ended))
 
 
 def wanted_services(tables: Tables) -> dict[str, float]:
@@ -44,6 +46,31 @@ def _loads(tables: Tables, **values: object) -> list[tuple[float, str, int, int,
     return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in found]
 
 
+def _isolated(tables: Tables) -> dict[tuple[str, int, int], float]:
+    """When each ownership (service, partition, token) was cut short by a pause or a network fault of its worker.
+
+    Only isolation counts that lasted until the worker lost the partition, or until the end of the run.
+    """
+    spells: dict[str, list[list[float]]] = {}
+    for time_s, machine, is_isolated in _tuples(tables, "fuxi.workers_isolated", "time_s", "machine", "is_isolated"):
+        if is_isolated:
+            spells.setdefault(machine, []).append([time_s, math.inf])
+        else:
+            spells[machine][-1][1] = time_s
+    if not spells:
+        return {}
+    unloaded = _tuples(tables, _UNLOADED, "app", "partition", "token", "time_s", "closed_s")
+    closed = {(app, partition, token): time_s - closed_s for app, partition, token, time_s, closed_s in unloaded}
+    return {
+        (app, partition, token): max(start_s, loaded_s)
+        for loaded_s, machine, app, partition, token in _tuples(
+            tables, _LOADED, "time_s", "machine", "app", "partition", "token"
+        )
+        for start_s, end_s in spells.get(machine, ())
+        if start_s < closed.get((app, partition, token), math.inf) <= end_s
+    }
+
+
 def unserved(tables: Tables, app: str) -> list[float]:
     """The ranges of keys of a service that no worker serves at the end: since when, for each.
 
@@ -55,10 +82,14 @@ def unserved(tables: Tables, app: str) -> list[float]:
     events = [(time_s, 1, (partition, token)) for time_s, _, partition, token, _ in loaded]
     unloaded = _tuples(tables, _UNLOADED, "time_s", "partition", "token", app=app)
     events += [(time_s, 0, (partition, token)) for time_s, partition, token in unloaded]
+    # An ownership ends with the first of its events; one that was isolated from its start ends right after it.
+    events += [
+        (time_s, 2, (partition, token)) for (of, partition, token), time_s in _isolated(tables).items() if of == app
+    ]
     there: dict[tuple[int, int], tuple[str, str]] = {}
     gaps: list[_Gap] = []
-    for time_s, begins, key in sorted(events):
-        if begins:
+    for time_s, event, key in sorted(events):
+        if event == 1:
             there[key] = spans[key]
             gaps = _without(gaps, *spans[key])
         elif key in there:
@@ -104,18 +135,21 @@ def _pauses(tables: Tables) -> Measured:
 
 def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
     loaded = _loads(tables)
-    unloaded = _tuples(tables, _UNLOADED, "time_s", "closed_s", "app", "partition")
-    if not loaded or not unloaded:
+    # A partition is dropped later than it is closed: after its last requests, or when a paused worker resumes.
+    unloaded = _tuples(tables, _UNLOADED, "time_s", "closed_s", "app", "partition", "token")
+    stops = {(app, partition, token): (time_s, closed_s) for time_s, closed_s, app, partition, token in unloaded}
+    stops |= {ownership: (time_s, 0.0) for ownership, time_s in _isolated(tables).items()}
+    if not loaded or not stops:
         return None
     ranges = {(app, partition): span for _, app, partition, _, span in loaded}
-    # A partition is dropped later than it is closed: after its last requests, or when a paused worker goes on.
     closed = sorted(
-        (time_s - closed_s, time_s, closed_s, app, *ranges[app, partition])
-        for time_s, closed_s, app, partition in unloaded
+        (time_s - closed_s, time_s, closed_s, app, *ranges[app, partition], partition, token)
+        for (app, partition, token), (time_s, closed_s) in stops.items()
     )
     pauses = []
-    for time_s, app, _, _, (low, high) in loaded:
+    for time_s, app, partition, token, (low, high) in loaded:
         before = [one for one in closed if one[0] <= time_s and one[3] == app and one[4] < high and low < one[5]]
+        before = [stop for stop in before if stop[6:] != (partition, token)]
         if before and time_s >= tables.warmup_s:
             _, dropped_s, closed_s, *_ = before[-1]
             pauses.append(time_s - dropped_s + closed_s)
@@ -153,33 +187,52 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "The most workers that served one key at the same instant (fuxi.partition_loaded, fuxi.partition_unloaded). 1 "
         "when no key ever had two owners.",
         _owners,
+        label="peak concurrent owners of a key",
+        category="level",
+        better="lower",
     ),
     Metric(
         "fuxi.services_failed_count",
         "",
-        "Services that ended with ok=false, for the reason in fuxi.app_ended: failed or stopped by a user.",
+        "Services that failed, for the reason in fuxi.app_ended; those that a user stopped are left out.",
         _failed,
+        label="failed Fuxi services",
+        category="failure",
+        better="lower",
+        headline=True,
     ),
     Metric(
-        "fuxi.partitions_split_count", "", "Partitions that were split.", count("fuxi.partition_split", if_any=_STARTED)
+        "fuxi.partitions_split_count",
+        "",
+        "Partitions that were split.",
+        count("fuxi.partition_split", if_any=_STARTED),
+        label="partition splits",
+        category="total",
     ),
     Metric(
         "fuxi.partitions_merged_count",
         "",
         "Pairs of partitions that were merged into one.",
         count("fuxi.partitions_merged", if_any=_STARTED),
+        label="partition merges",
+        category="total",
     ),
     Metric(
         "fuxi.partitions_migrated_count",
         "",
         "Partitions that moved from one worker to another (fuxi.partition_moved with why=moved).",
         count(_MOVED, if_any=_STARTED, why="moved"),
+        label="partition migrations",
+        category="total",
     ),
     Metric(
         "fuxi.leases_expired_count",
         "",
         "Partitions that a worker dropped because its lease had expired (fuxi.partition_unloaded with why=lease).",
         count(_UNLOADED, if_any=_STARTED, why="lease"),
+        label="expired partition leases",
+        category="failure",
+        better="lower",
     ),
     Metric(
         "fuxi.writes_fenced_count",
@@ -187,15 +240,21 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "Times that a worker stopped serving a partition because a write was refused: another worker had taken over the "
         "partition's log (fuxi.partition_unloaded with why=fenced).",
         count(_UNLOADED, if_any=_STARTED, why="fenced"),
+        label="fenced partition owners",
+        category="failure",
     ),
     Metric(
         "fuxi.partition_pause_s",
         "s",
         "Time for which no worker served the keys of a partition, each time that a worker loads keys that were served "
-        "before, also after a split (fuxi.partition_loaded, _unloaded). A worker that is paused or cut off counts as "
-        "serving until its lease ends. Keys that no worker serves at the end of the run count with the time until then, "
-        "also those that no worker ever served.",
+        "before, also after a split (fuxi.partition_loaded, _unloaded). A worker that loses a partition because it is "
+        "paused or cut off has not served it since that fault (fuxi.workers_isolated). Keys that no worker serves at the "
+        "end of the run count with the time until then, also those that no worker ever served.",
         _pauses,
+        label="partition unavailability",
+        category="duration",
+        better="lower",
+        headline=("max",),
         statistics=True,
     ),
     Metric(
@@ -205,5 +264,8 @@ SERVICE_METRICS: tuple[Metric, ...] = (
         "(fuxi.partition_loaded, _unloaded, fuxi.service_started). A service whose master has never run counts as one "
         "partition, a lower bound.",
         _unowned,
+        label="partitions unserved at the end",
+        category="level",
+        better="lower",
     ),
 )
