@@ -1,4 +1,4 @@
-"""Every shipped scenario lints clean, and its short variant gives the recorded digest."""
+"""Every shipped scenario lints clean, and its short variant gives the recorded digest and sound metrics."""
 
 from __future__ import annotations
 
@@ -13,6 +13,7 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import load, scenario_schema
 from tests.digests import SCENARIOS, SLOW, path_of, recorded, shipped, short_variant, unreached
+from tests.metric_properties import check
 
 
 @pytest.mark.parametrize("name", shipped())
@@ -25,7 +26,7 @@ def test_the_digest_file_has_exactly_the_shipped_scenarios():
     assert list(recorded()) == shipped(), "run `make digests`"
 
 
-@pytest.mark.parametrize("name", [pytest.param(name, marks=[pytest.mark.slow] * (name in SLOW)) for name in shipped()])
+@pytest.mark.parametrize("name", [name for name in shipped() if name not in SLOW])
 def test_the_short_variant_gives_the_recorded_digest(name: str, tmp_path: Path, request: pytest.FixtureRequest):
     """The digest was recorded by another process, without writing results."""
     settings = short_variant(name)
@@ -37,6 +38,20 @@ def test_the_short_variant_gives_the_recorded_digest(name: str, tmp_path: Path, 
     assert done.digest == recorded()[name], "if the change is intended, run `make digests` and say why in the commit"
     fact_kinds = [path.stem for path in Path(done.directory).glob("runs/base/*/facts/*.parquet")]
     assert unreached(load(path_of(name), settings).scenario, fact_kinds) == []
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", shipped())
+def test_all_metrics_of_the_short_variant_obey_the_rules(name: str, request: pytest.FixtureRequest):
+    """This also compares the digests of the slow variants, so that they need no further run."""
+    try:
+        checked = check(name)
+    except MissingDataError:
+        request.getfixturevalue("data_dir")  # Skips the test if the folder of traces is absent.
+        raise
+    assert [str(violation) for violation in checked.violations] == []
+    assert checked.digest == recorded()[name], "if the change is intended, run `make digests` and say why in the commit"
+    assert checked.unreached == []
 
 
 def test_the_committed_schema_is_up_to_date():

@@ -1,0 +1,107 @@
+"""Rules that the metrics of every run obey, by each metric's declared category. They need no expected values.
+
+- No value is NaN.
+- A ``loss`` or ``failure`` is 0 or absent, unless the scenario causes it (:func:`caused_by`).
+- A ``balance`` is 0.
+- A ``share`` is in [0, 1]. Nothing but a ``level`` is negative.
+- ``sample_every`` changes no value by more than 1 %, except those of metrics that are declared as ``sampled``.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from feitian_sim.kernel.metric import Category, Metric
+from feitian_sim.scenario.metrics import MetricTable
+from feitian_sim.scenario.model import Scenario
+
+#: The relative difference that ``sample_every`` may make. Source: issue 49.
+SAMPLING_TOLERANCE = 0.01
+#: Differences below this are rounding errors of floats.
+_ROUNDING = 1e-9
+#: Kinds of load whose requests are meant to be rejected, or that stop processes or revoke keys.
+_DISRUPTIVE_LOADS = ("attack", "wrong-requests", "maintenance", "key-rotation")
+
+
+@dataclass(frozen=True, slots=True)
+class Violation:
+    """A value that breaks a rule: the id of its metric, its full name (with kind and statistic), and what is wrong."""
+
+    metric: str
+    name: str
+    problem: str
+
+    def __str__(self) -> str:
+        return f"{self.name} {self.problem}"
+
+
+def caused_by(scenario: Scenario) -> tuple[Category, ...]:
+    """The categories among ``loss`` and ``failure`` that this scenario can cause on purpose.
+
+    Faults can cause both. Planned changes, rollouts, disruptive loads and the loads of a check, which provoke errors,
+    can cause failures but must lose nothing. Overload and errors in a user's own program cannot be derived from a
+    scenario.
+    """
+    if scenario.faults:
+        return "loss", "failure"
+    dayu, ace = scenario.dayu, scenario.ace
+    disruptions = (
+        scenario.operations,
+        scenario.check is not None,
+        dayu is not None and (dayu.orders or dayu.bare),
+        ace is not None and any(application.releases for application in ace.applications),
+        any(kind in _DISRUPTIVE_LOADS for kind in scenario.load_kinds),
+    )
+    return ("failure",) if any(disruptions) else ()
+
+
+def violations(metrics: MetricTable, values: Mapping[str, float], caused: Collection[Category] = ()) -> list[Violation]:
+    """The values of one run that break a rule. ``caused``: see :func:`caused_by`.
+
+    Raises ValueError for a value that belongs to none of ``metrics``.
+    """
+    found = []
+    for name, value in values.items():
+        metric, statistic = metrics.split(name)
+        problem = _problem(metric, statistic, value, caused)
+        if problem:
+            found.append(Violation(metric.id, name, f"is {value:.6g}: {problem}"))
+    return found
+
+
+def _problem(metric: Metric, statistic: str | None, value: float, caused: Collection[Category]) -> str:
+    category, is_count = metric.category, statistic in ("count", "open")
+    if math.isnan(value):
+        return "a metric with nothing to measure must be absent"
+    if category == "balance" and not is_count and abs(value) > _ROUNDING:
+        return "a balance must be 0"
+    if value < -_ROUNDING and (is_count or category != "level" or metric.id.endswith("_count")):
+        return "it cannot be negative"
+    if category == "share" and not is_count and value > 1 + _ROUNDING:
+        return "a share cannot exceed 1"
+    if category in ("loss", "failure") and category not in caused and not is_count and value > 0:
+        return f"the scenario causes no {category}"
+    return ""
+
+
+def sampling_violations(metrics: MetricTable, first: Mapping[str, float], second: Mapping[str, float]) -> list[Violation]:
+    """The values that differ between two runs which differ only in ``sample_every``.
+
+    Raises ValueError for a value that belongs to none of ``metrics``.
+    """
+    found = []
+    for name in {**first, **second}:
+        metric, _ = metrics.split(name)
+        pair = first.get(name), second.get(name)
+        if not metric.sampled and not _agree(*pair):
+            shown = " and ".join("absent" if value is None else f"{value:.6g}" for value in pair)
+            found.append(Violation(metric.id, name, f"is {shown}: it depends on sample_every"))
+    return found
+
+
+def _agree(first: float | None, second: float | None) -> bool:
+    if first is None or second is None:
+        return False
+    return math.isclose(first, second, rel_tol=SAMPLING_TOLERANCE, abs_tol=_ROUNDING)
