@@ -74,7 +74,10 @@ def test_a_year_of_disk_failures_is_accounted_for(data_dir: Path, scenarios: Pat
     )
     assert metrics["faults.trace_unaccounted_count"] == 0
     assert metrics["pangu.replicas_affected_count"] > 0
-    assert metrics["pangu.replicas_affected_count"] == metrics["pangu.chunks_repaired"] + metrics["pangu.chunks_lost"]
+    assert (
+        metrics["pangu.replicas_affected_count"]
+        == metrics["pangu.replicas_repaired_count"] + metrics["pangu.chunks_lost"]
+    )
 
 
 @pytest.mark.slow

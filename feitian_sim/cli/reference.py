@@ -74,7 +74,7 @@ def _first_line(text: str | None) -> str:
 @click.argument("key")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def explain_command(key: str, as_json: bool) -> None:
-    """Explain KEY: a key of the scenario (pangu.placement), a metric (pangu.recovery_s.p95), a table of facts
+    """Explain KEY: a key of the scenario (pangu.placement), a metric (pangu.read_latency_s.p95), a table of facts
     (pangu.repair), or the id of a fault, a load, a policy or a scenario (disk-fail, copyset, quickstart)."""
     from dataclasses import asdict
 

@@ -44,7 +44,7 @@ def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
     values: list[str] = []
     for name in names:
         metric, statistic = table.split(name)
-        values += main_values(metric) if statistic is None else [name]
+        values += main_values(metric) if statistic is None else [f"{metric.id}.{statistic}"]
     return tuple(dict.fromkeys(values))
 
 

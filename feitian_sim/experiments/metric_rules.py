@@ -17,7 +17,7 @@ from feitian_sim.kernel.metric import Category, Metric
 from feitian_sim.scenario.metrics import MetricTable
 from feitian_sim.scenario.model import Scenario
 
-#: The relative difference that ``sample_every`` may make. Source: issue 49.
+#: The relative difference that ``sample_every`` may make.
 SAMPLING_TOLERANCE = 0.01
 #: Differences below this are rounding errors of floats.
 _ROUNDING = 1e-9

@@ -20,6 +20,7 @@ from feitian_sim.experiments.manifest import SCHEMA_VERSION, RunRecord
 from feitian_sim.experiments.statistics import Estimate, mean, over_runs
 from feitian_sim.kernel.metric import AtLeast, Metric, without_kind
 from feitian_sim.scenario.expectations import Expectation
+from feitian_sim.scenario.metrics import library
 
 CSV_COLUMNS = ("run", "metric", "value", "unit", "at_least")
 
@@ -123,6 +124,7 @@ def metric_row(estimate: Estimate) -> dict[str, Any]:
     low_high = None if estimate.interval is None else [plain(bound) for bound in estimate.interval]
     return {
         "name": estimate.name,
+        "label": library().label(estimate.name),
         "value": plain(estimate.value),
         "at_least": isinstance(estimate.value, AtLeast),
         "unit": estimate.unit,

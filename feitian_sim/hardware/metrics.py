@@ -197,12 +197,13 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     Metric(
-        "hardware.cross_rack_bytes",
+        "hardware.uplink_bytes",
         "B",
         "Bytes on links between racks and core, up and down (class rack in hardware.traffic), after the warm-up: "
         "a byte from rack to rack counts twice. A lower bound while a repair, a move or a finite load is "
         "unfinished.",
         partial(carried_bytes, "rack"),
+        renamed_from="hardware.cross_rack_bytes",
         label="traffic on rack uplinks",
         category="total",
         better="lower",

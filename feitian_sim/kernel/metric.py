@@ -422,14 +422,16 @@ class Metric:
     compute: Callable[[Tables], Measured]
     _: KW_ONLY
     #: Its name in tables and on axes, without the unit or a statistic: ``time at risk``.
-    label: str = ""
-    category: Category = "level"
+    label: str
+    category: Category
     #: None if neither direction is better.
     better: Direction | None = None
     #: Whether summaries and comparisons show it by default; for a metric with statistics, which of them.
     headline: bool | tuple[str, ...] = False
     #: Whether it is a maximum or percentile of periodic samples, and so depends on ``sample_every``.
     sampled: bool = False
+    #: Its former id. Scenarios that use it still run, with a warning.
+    renamed_from: str = ""
     #: Whether ``compute`` returns many values, which are then shown as statistics.
     statistics: bool = False
     #: Whether the 99.9th percentile is among the statistics.

@@ -197,7 +197,7 @@ def restored_s(tables: Tables) -> float | None:
 
 
 def _between_incidents_s(tables: Tables, detected_s: Column) -> float:
-    """Seconds from each return to full redundancy until the next loss is detected, between the first and last detection."""
+    """Seconds from each return to full redundancy until the next detection, after the first detection."""
     detected_s = np.sort(detected_s)
     restored = tables.column(_AT_RISK, "since_s")[tables.column(_AT_RISK, "at_risk") == 0]
     restored = restored[(restored > detected_s[0]) & (restored < detected_s[-1])]
@@ -404,13 +404,14 @@ METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
     Metric(
-        "pangu.recovery_s",
+        "pangu.chunk_repair_after_detection_s",
         "s",
         "Per restored copy, time from the chunk's entry into the master's repair queue (after detection) to the end of "
         "the repair (pangu.repair: time_s - queued_s; a bundle counts once per chunk in it). A chunk that still lacks "
         "copies counts with the time until the end of the run, also if no copy is on a living server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,
+        renamed_from="pangu.recovery_s",
         label="chunk repair after detection",
         category="duration",
         better="lower",
@@ -418,12 +419,13 @@ METRICS: tuple[Metric, ...] = (
         statistics=True,
     ),
     Metric(
-        "pangu.restored_s",
+        "pangu.restore_after_detection_s",
         "s",
         "Time from the first detection of a loss (server declared dead, replicas reported lost or corrupt) to the end of "
         "the last repair. While chunks still lack replicas at the end of the run, the time until then is a lower bound. "
-        "It leaves out the time until detection and includes the time between incidents: see pangu.time_at_risk_s.",
+        "It leaves out the time until detection, and the time between incidents: see pangu.time_at_risk_s.",
         restored_s,
+        renamed_from="pangu.restored_s",
         label="repair after detection",
         category="duration",
         better="lower",
@@ -452,7 +454,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.repair_bytes_per_s",
         "B/s",
-        "Bytes copied by repairs over pangu.restored_s.",
+        "Bytes copied by repairs over pangu.restore_after_detection_s.",
         repair_bytes_per_s,
         label="repair throughput",
         category="rate",
@@ -468,11 +470,12 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "pangu.chunks_repaired",
+        "pangu.replicas_repaired_count",
         "",
         "Replicas, or pieces of stripes, restored by repairs (pangu.repair: sum of chunks). A lower bound while repair "
         "is unfinished.",
         lambda tables: repair_total(tables.total(_REPAIR, "chunks"), tables),
+        renamed_from="pangu.chunks_repaired",
         label="replicas repaired",
         category="total",
     ),
@@ -576,7 +579,7 @@ METRICS: tuple[Metric, ...] = (
         "s",
         "Time from the end of an active master (pangu.master_stopped) until the next one serves (pangu.master_ready), or "
         "until the end of the run.",
-        partial(failovers, "pangu.master_stopped", "pangu.master_ready"),
+        partial(failovers, "pangu.master_stopped", "pangu.master_ready", service="pangu.master"),
         label="Pangu master failover",
         category="duration",
         better="lower",

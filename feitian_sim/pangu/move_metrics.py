@@ -228,7 +228,6 @@ METRICS: tuple[Metric, ...] = (
             ("max", "most", "Highest disk use", "disk use, fullest server"),
             ("min", "least", "Lowest disk use", "disk use, emptiest server"),
             ("p50", "median", "Median disk use", "disk use, median server"),
-            ("mean", "mean", "Mean disk use", "disk use, average server"),
             ("sd", "deviation", "Standard deviation of disk use", "disk use deviation"),
         )
     ),

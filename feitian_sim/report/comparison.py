@@ -183,7 +183,8 @@ def _trade_offs(compared: Compared) -> list[tuple[Part, Part]]:
     for row in rows:
         costs = _costs(compared, row)
         leader[row["name"]] = min(costs, key=costs.__getitem__)
-    pairs, left = [], list(rows)
+    pairs: list[tuple[Any, Any]] = []
+    left = list(rows)
     while left and len(pairs) < _PANELS:
         up = left.pop(0)
         across = next((row for row in left if leader[row["name"]] != leader[up["name"]]), None)
@@ -354,7 +355,8 @@ def recovery_curves(compared: Compared) -> Drawing | Omitted:
     return sheet.finish(
         "recovery-curves",
         "Recovery of lost replicas",
-        "Share of the replicas found missing that were restored within so long (pangu.recovery_s), over all runs. "
+        "Share of the replicas found missing that were restored within so long "
+        "(pangu.chunk_repair_after_detection_s), over all runs. "
         "Where a curve ends below 100 %, the others had not been restored when the runs ended.",
     )
 

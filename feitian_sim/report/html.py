@@ -22,7 +22,6 @@ from feitian_sim.report.gallery import Gallery, by_relevance
 from feitian_sim.report.number_format import interval_text
 from feitian_sim.report.run_data import Evidence, Quantity
 from feitian_sim.report.style import COLUMN_IN
-from feitian_sim.scenario.metrics import library
 
 #: Manifest entries that describe the environment in which the results were made.
 _MADE_ON = (
@@ -108,7 +107,7 @@ def _quantity_rows(quantities: Iterable[Quantity]) -> list[dict[str, Any]]:
                 {
                     "metric": quantity.metric,
                     "subsystem": part_of(quantity.metric),
-                    "label": library().label(quantity.metric),
+                    "label": quantity.label,
                     "value": format_quantity(quantity.value, quantity.unit),
                     "interval": interval_text(quantity),
                     "definition": definition,
@@ -134,7 +133,7 @@ def _opening(evidence: Evidence) -> dict[str, Any]:
     quantities = {quantity.metric: quantity for quantity in evidence.quantities}
     results = [
         (
-            library().label(verdict.metric),
+            quantities[verdict.metric].label if verdict.metric in quantities else verdict.metric,
             answer_text.found_text(verdict),
             answer_text.verdict_word(verdict),
             verdict.text,

@@ -26,6 +26,7 @@ class Quantity:
     """One row of the summary: a metric with its unit, definition and interval over runs."""
 
     metric: str
+    label: str
     value: float | None
     unit: str
     definition: str
@@ -153,6 +154,7 @@ def _quantity(row: Mapping[str, Any]) -> Quantity:
     interval = row.get("interval")
     return Quantity(
         metric=str(row["name"]),
+        label=str(row.get("label", row["name"])),
         value=measured(row),
         unit=str(row["unit"]),
         definition=str(row.get("definition", "")),

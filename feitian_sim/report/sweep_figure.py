@@ -22,7 +22,6 @@ from feitian_sim.report.axis_units import Scale, scale_of
 from feitian_sim.report.figure_builder import PLAIN, Drawing, Omitted, Panel, Sheet, short_count
 from feitian_sim.report.series import Series
 from feitian_sim.report.style import COLUMN_IN, CYCLE, MARKERS, PAGE_IN, Look, paper_style
-from feitian_sim.scenario.metrics import library
 
 #: More panels than these are shown in two columns across the page.
 _ONE_COLUMN = 3
@@ -68,7 +67,7 @@ def draw(folder: Path) -> Drawing | Omitted:
         for panel in panels[-columns:]:
             panel.axes.set_xlabel(f"{across.key} ({across.scale.unit})" if across.scale.unit else across.key)
     over = across.key if other is None else f"{across.key} and {other}"
-    named = "; ".join(f"{_label(name)}: {name}".replace("\n", " ") for name in found)
+    named = "; ".join(f"{_label(rows[0][1])}: {name}".replace("\n", " ") for name, rows in found.items())
     several = ", with the 95 % interval of the mean over runs" if summary["runs"] > 1 else ""
     caption = f"{named}, at each point of the sweep{several} (feitian explain METRIC tells what each is)."
     if any(row["at_least"] for rows in found.values() for _, row in rows):
@@ -111,7 +110,7 @@ def _panel(
 ) -> Panel:
     across, other = axes
     values = [float(row["value"]) for _, row in rows]
-    panel = sheet.panel(metric, across.scale, scale_of(rows[0][1]["unit"], max(map(abs, values))), _label(metric))
+    panel = sheet.panel(metric, across.scale, scale_of(rows[0][1]["unit"], max(map(abs, values))), _label(rows[0][1]))
     panel.least_named = 1000
     for number, value in enumerate(others):
         line = [(across.numbers[at[across.key]], row) for at, row in rows if other is None or at[other] == value]
@@ -181,6 +180,6 @@ def _spans_decades(numbers: Sequence[float]) -> bool:
     return min(numbers) > 0 and max(numbers) >= _DECADES * min(numbers)
 
 
-def _label(metric: str) -> str:
+def _label(row: Mapping[str, Any]) -> str:
     """The label of a value, wrapped: a panel is about twenty characters high."""
-    return "\n".join(wrap(library().label(metric), 20))
+    return "\n".join(wrap(row.get("label", row["name"]), 20))

@@ -343,6 +343,16 @@ def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
             yield from (draft.problem(path, message) for message in _unmeasurable(draft, name))
 
 
+def renamed_metrics(draft: Draft) -> Iterator[Problem]:
+    """A metric is named by its former id."""
+    metrics = library(draft.scenario.subsystems)
+    for path, text in (*draft.items("expect"), *draft.items("show")):
+        for metric in metrics:
+            if metric.renamed_from and text.lstrip().startswith(metric.renamed_from):
+                message = f"{metric.renamed_from} is now {metric.id}, which says what it measures"
+                yield draft.problem(path, f"{message}: see `feitian explain {metric.id}`")
+
+
 def _unmeasurable(draft: Draft, name: str) -> Iterator[str]:
     """The reasons why no run of the scenario can have a value of this name."""
     scenario = draft.scenario
@@ -559,6 +569,7 @@ CHECKS: tuple[Check, ...] = (
     published_metrics_exist,
 )
 WARNINGS: tuple[Check, ...] = (
+    renamed_metrics,
     faults_start_in_time,
     loads_start_in_time,
     ramps_end_in_time,

@@ -1,4 +1,4 @@
-"""Expectations: ``pangu.recovery_s.p95 < 30m``, a metric, a comparison, a value with its unit.
+"""Expectations: ``pangu.read_latency_s.p99 < 200ms``, a metric, a comparison, a value with its unit.
 
 ``expect:`` decides the exit code of a run. A metric without a value (nothing of its kind happened) meets no
 expectation: a recovery time below 30 minutes is not shown by a run in which nothing was recovered. Nor does a recovery

@@ -26,6 +26,7 @@ class MetricTable:
         found = sorted(metrics, key=lambda metric: metric.id)
         self._by_id = {metric.id: metric for metric in found}
         assert len(self._by_id) == len(found), "two metrics have one id"
+        self._renamed = {metric.renamed_from: metric for metric in found if metric.renamed_from}
 
     def __iter__(self) -> Iterator[Metric]:
         return iter(self._by_id.values())
@@ -38,18 +39,18 @@ class MetricTable:
         return tuple(self._by_id)
 
     def find(self, name: str) -> Metric | None:
-        """The metric with this id."""
-        return self._by_id.get(name)
+        """The metric with this id, or with this former id."""
+        return self._by_id.get(name) or self._renamed.get(name)
 
     def split(self, name: str) -> tuple[Metric, str | None]:
-        """``pangu.recovery_s.p95`` as its metric and ``"p95"``. Raises ValueError with the nearest name."""
+        """``pangu.read_latency_s.p95`` as its metric and ``"p95"``. Raises ValueError with the nearest name."""
         if "[" in name:
             return self._of_kind(name)
-        metric = self._by_id.get(name)
+        metric = self.find(name)
         if metric is not None:
             return metric, None
         head, _, tail = name.rpartition(".")
-        metric = self._by_id.get(head)
+        metric = self.find(head)
         if metric is None:
             raise ValueError(self._unknown(name))
         allowed = metric.statistic_names or tuple(STATISTICS)
@@ -60,13 +61,11 @@ class MetricTable:
     def label(self, name: str) -> str:
         """The name of a value for people: ``read latency, p99`` for ``pangu.read_latency_s.p99``.
 
-        The name itself if the metric is unknown or has no label.
+        The name itself if the metric is unknown.
         """
         try:
             metric, statistic = self.split(name)
         except ValueError:
-            return name
-        if not metric.label:
             return name
         label = f"{metric.label} ({kind_of(name)})" if kind_of(name) else metric.label
         return label if statistic is None else f"{label}, {'p99.9' if statistic == 'p999' else statistic}"

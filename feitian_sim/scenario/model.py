@@ -122,7 +122,7 @@ class Scenario(StrictModel):
     expect: tuple[str, ...] = Field(
         default=(),
         description="What must hold, METRIC OP VALUE; decides the exit code.",
-        examples=[["pangu.chunks_lost == 0", "pangu.recovery_s.p95 < 30m"]],
+        examples=[["pangu.chunks_lost == 0", "pangu.read_latency_s.p99 < 200ms"]],
     )
     show: tuple[str, ...] = Field(
         default=(),

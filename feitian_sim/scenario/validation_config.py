@@ -179,7 +179,7 @@ class Published(StrictModel):
     metric: str | None = Field(
         default=None,
         description="The metric that corresponds to it, with a statistic where it has many values.",
-        examples=["pangu.restored_s"],
+        examples=["pangu.restore_after_detection_s"],
     )
     table: TableOracle | None = Field(default=None, description="A column held against a file, instead of a metric.")
     series: RecordedSeries | None = Field(

@@ -29,7 +29,7 @@ faults:
 
 expect:
   - pangu.chunks_lost == 0
-  - pangu.restored_s < 18m
+  - pangu.restore_after_detection_s < 18m
 
 sweep:
   pangu.placement: [rack-spread, random, pangu, crush]

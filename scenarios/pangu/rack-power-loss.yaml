@@ -28,4 +28,4 @@ expect:
   - pangu.time_at_risk_s < 45m   # the rack is back after 40 minutes at the latest
   - pangu.chunks_lost == 0
   - pangu.wrong_bytes_count == 0
-  - pangu.recovery_s.p95 < 30m
+  - pangu.chunk_repair_after_detection_s.p95 < 30m

@@ -40,7 +40,7 @@ validation:
   source: Ghemawat, Gobioff, Leung, "The Google File System", SOSP 2003, section 6.2.5
   quantities:
     - quantity: time to restore all chunks
-      metric: pangu.restored_s
+      metric: pangu.restore_after_detection_s
       published: 23.2m
       tolerance: 10%
       calibrated: true

@@ -38,7 +38,7 @@ def simulated(name: str, *overrides: str) -> tuple[Ran, float]:
 
 def transfers(ran: Ran) -> int:
     """Chunks written with all their replicas, and chunks copied by repairs."""
-    return _chunks_moved(ran, "write") + int(ran.metrics.get("pangu.chunks_repaired", 0.0))
+    return _chunks_moved(ran, "write") + int(ran.metrics.get("pangu.replicas_repaired_count", 0.0))
 
 
 def reads(ran: Ran) -> int:

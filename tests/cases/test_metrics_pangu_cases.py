@@ -46,7 +46,7 @@ def test_time_at_risk_includes_detection(model: str):
         for timeout in ("15m", "30s")
     )
     assert slow[AT_RISK] == pytest.approx(945, abs=10)
-    assert 897 <= slow[AT_RISK] - slow["pangu.restored_s"] <= 900
+    assert 897 <= slow[AT_RISK] - slow["pangu.restore_after_detection_s"] <= 900
     assert slow[AT_RISK] - fast[AT_RISK] == pytest.approx(870, abs=5)
 
 
@@ -63,7 +63,7 @@ def test_outages_that_end_before_detection_add_up(model: str, redundancy: str):
     metrics = cell(faults, model, redundancy)
     assert metrics[AT_RISK] == pytest.approx(23)
     assert not isinstance(metrics[AT_RISK], AtLeast)
-    assert metrics["pangu.chunks_repaired"] == 0
+    assert metrics["pangu.replicas_repaired_count"] == 0
 
 
 @pytest.mark.slow
@@ -71,7 +71,7 @@ def test_outages_that_end_before_detection_add_up(model: str, redundancy: str):
 def test_a_failed_disk_is_a_risk_until_its_last_repair(model: str):
     """Its server reports it at once, so there is no wait for detection."""
     metrics = cell("faults: [{kind: disk-fail, at: 20s, target: {disk: r6/m0/d0}}]", model)
-    assert metrics[AT_RISK] == pytest.approx(metrics["pangu.restored_s"], abs=0.01)
+    assert metrics[AT_RISK] == pytest.approx(metrics["pangu.restore_after_detection_s"], abs=0.01)
     assert metrics[AT_RISK] > 1
 
 
@@ -90,7 +90,7 @@ def test_an_undetected_failure_has_no_final_cost_and_counts_chunks(model: str):
     """Each stripe of rs-6-2 is on all eight servers, so all 32 chunks of 64 MiB are affected, in 6 stripes."""
     metrics = cell("faults: [{kind: machine-loss, at: 20s, target: {machine: r6/m0}}]", model, "rs-6-2", "47s")
     assert metrics["pangu.chunks_short_count"] in (30, 32), "the last stripe has only four pieces"
-    for name in (AT_RISK, "pangu.chunks_repaired", "pangu.repaired_bytes", "hardware.cross_rack_bytes"):
+    for name in (AT_RISK, "pangu.replicas_repaired_count", "pangu.repaired_bytes", "hardware.uplink_bytes"):
         assert isinstance(metrics[name], AtLeast), name
 
 
@@ -158,5 +158,10 @@ def test_an_unfinished_repair_has_read_at_least_so_much():
     """In full it reads 200 GB * 12/9 / 16 * 9 = 150 GB."""
     metrics = case("unfinished-repair-looks-cheap", "pangu.dataset.bytes=200GB", "load=[]", "pangu.survey=null")
     assert 0 < metrics["pangu.repair_read_bytes"] < 150e9
-    for name in ("pangu.repair_read_bytes", "pangu.repaired_bytes", "pangu.chunks_repaired", "hardware.cross_rack_bytes"):
+    for name in (
+        "pangu.repair_read_bytes",
+        "pangu.repaired_bytes",
+        "pangu.replicas_repaired_count",
+        "hardware.uplink_bytes",
+    ):
         assert isinstance(metrics[name], AtLeast), name

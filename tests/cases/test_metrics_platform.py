@@ -116,7 +116,7 @@ def test_the_time_until_the_first_election_is_no_vacancy() -> None:
 
 def test_the_work_of_an_unfinished_job_is_a_lower_bound() -> None:
     cut, whole = (build(load(USAGE, [f"duration={duration}"])).run().metrics for duration in ("8s", "60s"))
-    for name in ("fuxi.attempts_count", "fuxi.backups_count", "hardware.cross_rack_bytes"):
+    for name in ("fuxi.attempts_count", "fuxi.backups_count", "hardware.uplink_bytes"):
         assert isinstance(cut[name], AtLeast)
         assert not isinstance(whole[name], AtLeast)
 

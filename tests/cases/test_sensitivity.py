@@ -129,7 +129,7 @@ def loading(platform: str, kind: str, options: str, measure: Measure, **cells: A
 
 
 def repairing(name: str, model: str, limits: str = "per_server: 2", event: str = LOSS, **cells: Any) -> tuple[str, Row]:
-    measure = metric("pangu.restored_s" if event == LOSS else "pangu.drain_s.max")
+    measure = metric("pangu.restore_after_detection_s" if event == LOSS else "pangu.drain_s.max")
     return name, Row(REPAIR % (model, limits) + event, measure, end=25, **cells)
 
 

@@ -36,7 +36,9 @@ def test_a_list_has_what_is_there(kind: str, name: str, capsys: pytest.CaptureFi
     assert name in capsys.readouterr().out
 
 
-@pytest.mark.parametrize("key", ["pangu.placement", "pangu.chunks_lost", "pangu.recovery_s.p95", "disk-fail", "duration"])
+@pytest.mark.parametrize(
+    "key", ["pangu.placement", "pangu.chunks_lost", "pangu.chunk_repair_after_detection_s.p95", "disk-fail", "duration"]
+)
 def test_a_key_a_metric_and_an_id_are_explained(key: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert _document(["explain", key], capsys)["description"]
 

@@ -306,8 +306,8 @@ def test_two_results_side_by_side(queue: Path, tmp_path: Path, capsys: pytest.Ca
 def test_a_metric_without_a_better_direction_has_no_best():
     names = {
         "faults.injected_count": (),
-        "pangu.recovery_s.count": (),
-        "pangu.recovery_s.max": ("a",),
+        "pangu.chunk_repair_after_detection_s.count": (),
+        "pangu.chunk_repair_after_detection_s.max": ("a",),
         "pangu.read_bytes_per_s": ("b",),
     }
     records = [

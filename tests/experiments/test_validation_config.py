@@ -13,7 +13,7 @@ from feitian_sim.scenario.validation_config import Published, Tolerance
 def _published(**given: Any) -> Published:
     fields = {
         "quantity": "time to restore",
-        "metric": "pangu.restored_s",
+        "metric": "pangu.restore_after_detection_s",
         "published": "23.2m",
         "source": "SOSP 2003",
     }

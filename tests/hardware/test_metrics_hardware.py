@@ -44,9 +44,9 @@ def test_traffic_counts_from_the_end_of_the_warmup() -> None:
         "link_class": ["nic", "rack"] * 3,
         "bytes": [0, 0, 70, 7, 90, 9],
     }
-    assert measured({"hardware.traffic": traffic})["hardware.cross_rack_bytes"] == 9.0
-    assert measured({"hardware.traffic": traffic}, warmup_s=50.0)["hardware.cross_rack_bytes"] == 2.0
-    assert measured({"hardware.traffic": traffic}, warmup_s=75.0)["hardware.cross_rack_bytes"] == 1.0
+    assert measured({"hardware.traffic": traffic})["hardware.uplink_bytes"] == 9.0
+    assert measured({"hardware.traffic": traffic}, warmup_s=50.0)["hardware.uplink_bytes"] == 2.0
+    assert measured({"hardware.traffic": traffic}, warmup_s=75.0)["hardware.uplink_bytes"] == 1.0
 
 
 def test_energy_counts_from_the_end_of_the_warmup_in_kwh() -> None:

@@ -66,7 +66,7 @@ TIMES = ("recovery_s.mean", "recovery_s.p50", "recovery_s.p95", "recovery_s.max"
 )
 def test_batches_repair_what_single_clones_do_in_the_same_time(pangu, more):
     explicit, batched = (ran.metrics for ran in both(pangu, **{"faults": [LOSS], **more}))
-    assert explicit["pangu.chunks_repaired"] > 400
+    assert explicit["pangu.replicas_repaired_count"] > 400
     for name in COUNTS:
         assert batched[f"pangu.{name}"] == explicit[f"pangu.{name}"], name
     for name in TIMES:
@@ -79,10 +79,12 @@ def test_a_busy_target_is_replaced_on_its_rack_so_that_few_bytes_cross_racks():
     cluster = {"racks": 25, "machines_per_rack": 8, "machine": {"disks": 1}}
     pangu = {"placement": "hdfs", "dataset": {"bytes": "2TB"}, "repair": repair}
     explicit, batched = (ran.metrics for ran in both(pangu, cluster=cluster, faults=[LOSS], duration="20m"))
-    assert explicit["pangu.chunks_repaired"] > 400
+    assert explicit["pangu.replicas_repaired_count"] > 400
     # The batched model lies 12 % below. With stand-ins from any rack it would lie 52 % above.
-    assert batched["hardware.cross_rack_bytes"] == pytest.approx(explicit["hardware.cross_rack_bytes"], rel=0.15)
-    assert batched["pangu.recovery_s.max"] == pytest.approx(explicit["pangu.recovery_s.max"], rel=0.03)
+    assert batched["hardware.uplink_bytes"] == pytest.approx(explicit["hardware.uplink_bytes"], rel=0.15)
+    assert batched["pangu.chunk_repair_after_detection_s.max"] == pytest.approx(
+        explicit["pangu.chunk_repair_after_detection_s.max"], rel=0.03
+    )
 
 
 @pytest.mark.slow
@@ -306,8 +308,8 @@ def test_repairs_that_cannot_end_are_told_as_open():
     metrics = (
         build(loaded({"dataset": {"bytes": "1GiB"}}, cluster=cluster, faults=[fault], duration="1year")).run().metrics
     )
-    assert metrics["pangu.recovery_s.open"] == metrics["pangu.chunks_short_count"] == 16
-    assert metrics["pangu.recovery_s.max"] > 365 * DAY / 1e9
+    assert metrics["pangu.chunk_repair_after_detection_s.open"] == metrics["pangu.chunks_short_count"] == 16
+    assert metrics["pangu.chunk_repair_after_detection_s.max"] > 365 * DAY / 1e9
 
 
 def test_the_rebalancer_fills_added_machines():

@@ -33,7 +33,11 @@ pangu:
   repair: {rate: 100MB/s}
   dataset: {bytes: 12.8GB, file_size: 1GiB}
 faults: [{kind: rack-power-loss, at: 2m, duration: 10h, target: {rack: r2}}]
-expect: [pangu.restored_s < 20m, pangu.recovery_s.max < 20m, pangu.recovery_s.p50 < 20m, pangu.chunks_short_count == 0]
+expect:
+  - pangu.restore_after_detection_s < 20m
+  - pangu.chunk_repair_after_detection_s.max < 20m
+  - pangu.chunk_repair_after_detection_s.p50 < 20m
+  - pangu.chunks_short_count == 0
 """
 
 
@@ -41,12 +45,12 @@ def test_a_cell_that_can_never_heal_is_not_restored():
     done, held = ran(NEVER_RESTORED)
     metrics = done.metrics
     # The rack went at 2 min and was noticed a minute later.
-    assert isinstance(metrics["pangu.restored_s"], AtLeast)
-    assert 11.9 * 60 < metrics["pangu.restored_s"] < 12.1 * 60
+    assert isinstance(metrics["pangu.restore_after_detection_s"], AtLeast)
+    assert 11.9 * 60 < metrics["pangu.restore_after_detection_s"] < 12.1 * 60
     short = metrics["pangu.chunks_short_count"]
     assert short == metrics["pangu.replicas_missing_count"] > 10
-    assert metrics["pangu.recovery_s.open"] == short
-    assert metrics["pangu.recovery_s.max"] > 11.8 * 60
+    assert metrics["pangu.chunk_repair_after_detection_s.open"] == short
+    assert metrics["pangu.chunk_repair_after_detection_s.max"] > 11.8 * 60
     # Most chunks were repaired, so that the median is known.
     assert held == [False, False, True, False]
 
@@ -148,7 +152,7 @@ def test_moves_and_drains_are_unfinished_when_their_master_is_gone():
     assert isinstance(metrics["pangu.balancing_s"], AtLeast)
     assert (metrics["pangu.drain_s.open"], metrics["pangu.drain_s.max"]) == (1, pytest.approx(120, abs=1))
     assert (metrics["pangu.servers_joined_count"], metrics["pangu.servers_joining_count"]) == (2, 1)
-    assert "pangu.recovery_s.open" not in metrics
+    assert "pangu.chunk_repair_after_detection_s.open" not in metrics
 
 
 def test_the_next_master_begins_its_own_moves():

@@ -26,7 +26,13 @@ faults:
 
 METRICS = [
     ("pangu.chunks_lost", 0, "chunks", "Chunks of which no replica is left on any disk.", None),
-    ("pangu.recovery_s.p95", 1213.25, "s", "From a server's death until its last chunk is whole.", [1100.0, 1320.5]),
+    (
+        "pangu.chunk_repair_after_detection_s.p95",
+        1213.25,
+        "s",
+        "From a server's death until its last chunk is whole.",
+        [1100.0, 1320.5],
+    ),
     ("pangu.repair_bytes_per_s", 441_000_000.0, "B/s", "Bytes cloned from the first clone to the last.", None),
 ]
 MANIFEST = {
@@ -64,8 +70,8 @@ def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool
                 **about,
             },
             {
-                "text": "pangu.recovery_s.p95 < 15m",
-                "metric": "pangu.recovery_s.p95",
+                "text": "pangu.chunk_repair_after_detection_s.p95 < 15m",
+                "metric": "pangu.chunk_repair_after_detection_s.p95",
                 "ok": False,
                 "value": 1213.25,
                 "runs_held": 0,

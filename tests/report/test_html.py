@@ -88,7 +88,7 @@ def test_every_number_of_the_summary_is_there_with_its_definition(text: str, one
 
 def test_the_verdict_says_how_many_expectations_held(text: str) -> None:
     assert "1 of 2 expectations met" in text
-    assert "pangu.recovery_s.p95 &lt; 15m" in text
+    assert "pangu.chunk_repair_after_detection_s.p95 &lt; 15m" in text
 
 
 @pytest.mark.parametrize(("failed", "words"), [(1, "FAILED"), (0, "UNKNOWN")])

@@ -21,7 +21,7 @@ faults:
   - {kind: disk-fail, distribution: {kind: weibull, shape: 0.7, scale: 3year}, replace_after: null, target: {role: pangu.chunkserver, mode: percent, value: 5%}}
 expect:
   - pangu.chunks_lost == 0
-  - pangu.recovery_s.p95 < 30m
+  - pangu.chunk_repair_after_detection_s.p95 < 30m
 sweep:
   pangu.replicas: [2, 3]
 question: "Is it 'no', 1:30 or 飞天?"

@@ -21,6 +21,6 @@ faults:
   - {kind: disk-fail, rate: 4%/year, target: {role: pangu.chunkserver, mode: all}}
 expect:
   - pangu.chunks_lost == 0
-  - pangu.recovery_s.p95 < 30m
+  - pangu.chunk_repair_after_detection_s.p95 < 30m
 sweep:
   pangu.replicas: [2, 3]

@@ -82,7 +82,11 @@ CASES = [
     ("placement: pangu", "placement: {kind: copyset, scatter_width: ▸x}", "copyset: must be a whole number; found 'x'"),
     ("placement: pangu", "placement: ▸mine.py:Mine", "there is no file mine.py"),
     ("replicas: 3\n", "replicas: ▸0\n", "must be at least 1; found 0"),
-    ("  - pangu.chunks_lost == 0\n  - pangu.recovery_s.p95 < 30m", "  ▸a: b", "must be a list; found a mapping"),
+    (
+        "  - pangu.chunks_lost == 0\n  - pangu.chunk_repair_after_detection_s.p95 < 30m",
+        "  ▸a: b",
+        "must be a list; found a mapping",
+    ),
     # Between parts.
     ("warmup: 1m", "warmup: ▸1h", "the warm-up of 1h leaves nothing of the duration, 1h"),
     ("warmup: 1m", "sample_every: ▸2h", "longer than the duration, 1h"),
@@ -102,9 +106,21 @@ CASES = [
     ("pangu.chunks_lost == 0", "▸pangu.chunk_lost == 0", "did you mean 'pangu.chunks_lost'?"),
     ("pangu.chunks_lost == 0", "▸pangu.chunks_lost = 0", "is not an expectation"),
     ("pangu.chunks_lost == 0", "▸pangu.usable_ratio > 50%", "the scenario has no pangu.survey; `feitian explain"),
-    ("pangu.recovery_s.p95 < 30m", "▸pangu.recovery_s < 30m", "pangu.recovery_s has many values"),
-    ("pangu.recovery_s.p95 < 30m", "▸pangu.recovery_s.p95 < 30", "a time needs a unit: write 30s"),
-    ("pangu.recovery_s.p95 < 30m", "▸pangu.recovery_s.p95 < 30MB", "'MB' is not a unit of time"),
+    (
+        "pangu.chunk_repair_after_detection_s.p95 < 30m",
+        "▸pangu.chunk_repair_after_detection_s < 30m",
+        "pangu.chunk_repair_after_detection_s has many values",
+    ),
+    (
+        "pangu.chunk_repair_after_detection_s.p95 < 30m",
+        "▸pangu.chunk_repair_after_detection_s.p95 < 30",
+        "a time needs a unit: write 30s",
+    ),
+    (
+        "pangu.chunk_repair_after_detection_s.p95 < 30m",
+        "▸pangu.chunk_repair_after_detection_s.p95 < 30MB",
+        "'MB' is not a unit of time",
+    ),
     ("pangu.replicas: [2, 3]", "▸pangu.replica: [2, 3]", "unknown key 'replica' in pangu; did you mean 'replicas'?"),
     ("pangu.replicas: [2, 3]", "pangu.replicas: [2, ▸0]", "must be at least 1; found 0"),
     ("pangu.replicas: [2, 3]", "▸name: [a, b]", "'name' is not a key that can be swept"),

@@ -15,7 +15,7 @@ from feitian_sim.scenario.metrics import MetricTable
 
 TABLE = MetricTable(
     [
-        Metric("pangu.recovery_s", "s", "d", lambda _: None, statistics=True),
+        Metric("pangu.chunk_repair_after_detection_s", "s", "d", lambda _: None, statistics=True),
         Metric("pangu.chunks_lost", "", "d", lambda _: 0.0),
         Metric("pangu.repair_bytes_per_s", "bytes_per_s", "d", lambda _: 0.0),
         Metric("pangu.moved_bytes", "bytes", "d", lambda _: 0.0),
@@ -27,9 +27,9 @@ TABLE = MetricTable(
 @pytest.mark.parametrize(
     ("text", "name", "limit"),
     [
-        ("pangu.recovery_s.p95 < 30m", "pangu.recovery_s.p95", 1800.0),
-        ("pangu.recovery_s.max<=1h30m", "pangu.recovery_s.max", 5400.0),
-        ("pangu.recovery_s.count >= 10", "pangu.recovery_s.count", 10.0),
+        ("pangu.chunk_repair_after_detection_s.p95 < 30m", "pangu.chunk_repair_after_detection_s.p95", 1800.0),
+        ("pangu.chunk_repair_after_detection_s.max<=1h30m", "pangu.chunk_repair_after_detection_s.max", 5400.0),
+        ("pangu.chunk_repair_after_detection_s.count >= 10", "pangu.chunk_repair_after_detection_s.count", 10.0),
         ("pangu.chunks_lost==0", "pangu.chunks_lost", 0.0),
         ("pangu.repair_bytes_per_s > 440MiB/s", "pangu.repair_bytes_per_s", 440.0 * 2**20),
         ("pangu.repair_bytes_per_s > 8Gbit/s", "pangu.repair_bytes_per_s", 1e9),
@@ -60,39 +60,39 @@ def test_comparisons(op: str, below: bool, equal: bool, above: bool) -> None:
 
 
 def test_a_metric_without_a_value_meets_no_expectation() -> None:
-    expectation = parse_expectation("pangu.recovery_s.p95 < 30m", TABLE)
+    expectation = parse_expectation("pangu.chunk_repair_after_detection_s.p95 < 30m", TABLE)
     assert not expectation.check({}).held
-    assert expectation.check({"pangu.recovery_s.p95": 1.0}).held
+    assert expectation.check({"pangu.chunk_repair_after_detection_s.p95": 1.0}).held
 
 
 def test_names_of_metrics_are_found_and_suggested() -> None:
-    assert TABLE.split("pangu.recovery_s.p95")[1] == "p95"
+    assert TABLE.split("pangu.chunk_repair_after_detection_s.p95")[1] == "p95"
     with pytest.raises(ValueError, match=r"did you mean 'pangu\.chunks_lost'"):
         TABLE.split("pangu.chunks_los")
     with pytest.raises(ValueError, match=r"no statistic 'p96'; did you mean 'p9"):
-        TABLE.split("pangu.recovery_s.p96")
+        TABLE.split("pangu.chunk_repair_after_detection_s.p96")
 
 
 @pytest.mark.parametrize(
     ("text", "found", "held", "failed"),
     [
         # A repair that had not ended after 10 s may take any time.
-        ("pangu.recovery_s.max < 30s", AtLeast(10.0), False, False),
-        ("pangu.recovery_s.max < 5s", AtLeast(10.0), False, True),
-        ("pangu.recovery_s.max > 5s", AtLeast(10.0), True, False),
-        ("pangu.recovery_s.max > 15s", AtLeast(10.0), False, False),
-        ("pangu.recovery_s.max == 10s", AtLeast(10.0), False, False),
-        ("pangu.recovery_s.max == 5s", AtLeast(10.0), False, True),
-        ("pangu.recovery_s.max != 5s", AtLeast(10.0), True, False),
-        ("pangu.recovery_s.max != 15s", AtLeast(10.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.max < 30s", AtLeast(10.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.max < 5s", AtLeast(10.0), False, True),
+        ("pangu.chunk_repair_after_detection_s.max > 5s", AtLeast(10.0), True, False),
+        ("pangu.chunk_repair_after_detection_s.max > 15s", AtLeast(10.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.max == 10s", AtLeast(10.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.max == 5s", AtLeast(10.0), False, True),
+        ("pangu.chunk_repair_after_detection_s.max != 5s", AtLeast(10.0), True, False),
+        ("pangu.chunk_repair_after_detection_s.max != 15s", AtLeast(10.0), False, False),
         # Of many repairs a few are open: the percentile moves by one place at most.
-        ("pangu.recovery_s.p95 < 30s", AtLeast(10.0, 11.0), True, False),
-        ("pangu.recovery_s.p95 < 10500ms", AtLeast(10.0, 11.0), False, False),
-        ("pangu.recovery_s.p95 > 12s", AtLeast(10.0, 11.0), False, True),
-        ("pangu.recovery_s.p95 == 10500ms", AtLeast(10.0, 11.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.p95 < 30s", AtLeast(10.0, 11.0), True, False),
+        ("pangu.chunk_repair_after_detection_s.p95 < 10500ms", AtLeast(10.0, 11.0), False, False),
+        ("pangu.chunk_repair_after_detection_s.p95 > 12s", AtLeast(10.0, 11.0), False, True),
+        ("pangu.chunk_repair_after_detection_s.p95 == 10500ms", AtLeast(10.0, 11.0), False, False),
         # A request of a load that goes on has been under way for 10 s.
-        ("pangu.recovery_s.max < 30s", AtLeast(10.0, 10.0), True, False),
-        ("pangu.recovery_s.max < 5s", AtLeast(10.0, 10.0), False, True),
+        ("pangu.chunk_repair_after_detection_s.max < 30s", AtLeast(10.0, 10.0), True, False),
+        ("pangu.chunk_repair_after_detection_s.max < 5s", AtLeast(10.0, 10.0), False, True),
     ],
 )
 def test_an_expectation_holds_or_fails_only_for_all_that_the_value_may_be(

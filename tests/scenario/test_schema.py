@@ -106,8 +106,8 @@ def test_explain_walks_kinds_lists_and_metrics() -> None:
     assert "A disk fails for good" in str(explain("faults.disk-fail"))
     assert dict(explain("faults").inside).keys() >= {"disk-fail", "rack-power-loss"}
     assert "all, fixed" in str(explain("faults[0].disk-fail.target.mode"))
-    assert explain("pangu.recovery_s.p95").unit == "s"
-    assert explain("pangu.recovery_s.count").unit == "count"
+    assert explain("pangu.chunk_repair_after_detection_s.p95").unit == "s"
+    assert explain("pangu.chunk_repair_after_detection_s.count").unit == "count"
     assert explain("fuxi.cpu_used_ratio").unit == "none (a ratio: 0.25 is 25%)"
     assert explain("shennong.recall_ratio[disk-slow]").unit == "none (a ratio: 0.25 is 25%)"
     assert "racks" in keys("cluster")

@@ -74,12 +74,15 @@ class Requests:
         ended_s, open_s = latency_s[chosen & ~self.failed & ~is_open], latency_s[chosen & is_open]
         found = Durations(ended_s, recurring=open_s) if len(ended_s) else Durations(ended_s, open_s)
         values = {"p50_s": found.quantile(0.5), "p99_s": found.quantile(0.99), "max_s": found.longest()} if found else {}
+        p50_s, p99_s, max_s = map(float, values.values()) if values else (None, None, None)
         return WindowStats(
             int(np.sum(ended_within & ~self.failed)) / span_s,
             len(ended_s),
             int(np.sum(chosen & self.failed)),
             len(open_s),
-            *(float(values[name]) if values else None for name in ("p50_s", "p99_s", "max_s")),  # type: ignore[arg-type]
+            p50_s,
+            p99_s,
+            max_s,
             lower_bounds=tuple(name for name, value in values.items() if isinstance(value, AtLeast)),
         )
 

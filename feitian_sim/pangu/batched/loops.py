@@ -543,7 +543,7 @@ def _works(c: Copies, disk: int) -> bool:
 
 
 @_inlined
-def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: int) -> int:
+def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
     """Take a link for a copy that moves so many bytes over it, in ``alone_ns`` at its rate; returns how long it takes.
 
     It gets an equal share beside the others on the link, as far as they move bytes and are not being dispatched. It is
