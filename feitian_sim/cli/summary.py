@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from feitian_sim.cli.output import number, quantity
+from feitian_sim.cli.output import quantity
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.run import Experiment
@@ -65,9 +65,10 @@ def print_footer(done: Experiment) -> None:
     runs = "1 run" if done.summary.runs == 1 else f"{done.summary.runs} runs"
     warmup_s = max((record.warmup_s for record in done.records), default=0.0)
     warmup = f" (warm-up {quantity(warmup_s, 's')})" if warmup_s else ""
+    fill = f", disks {quantity(done.answer.fill_ratio, 'ratio')} full" if done.answer.fill_ratio else ""
     click.echo(
-        f"Run      seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup}, "
-        f"{number(done.events)} events in {done.wall_seconds:.1f} s, digest {done.summary.digest[:12]}"
+        f"Run      seed {done.summary.seed}, {runs} of {quantity(done.duration_s, 's')}{warmup}{fill}, "
+        f"took {done.wall_seconds:.1f} s, digest {done.summary.digest[:12]}"
     )
     click.echo(f"Results  {directory}")
     if any(path.name == "report.html" for path in done.figures):

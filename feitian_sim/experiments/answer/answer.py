@@ -53,6 +53,8 @@ class Answer:
     #: What is limited (``repair``, ``load``), and by what.
     bottlenecks: tuple[tuple[str, str], ...] = ()
     headlines: tuple[Headline, ...] = ()
+    #: The share of the raw disk capacity that Pangu uses; None without Pangu.
+    fill_ratio: float | None = None
     #: Whether the scenario chose the headlines with ``show``.
     has_show: bool = False
 
@@ -92,6 +94,7 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
         loads=tuple(loads),
         bottlenecks=describe_bottlenecks(values, tables, has_load=bool(scenario.load)),
         headlines=tuple(Headline(name, loaded.metrics.label(name)) for name in names),
+        fill_ratio=values.get("pangu.fill_ratio"),
         has_show=bool(scenario.show),
     )
 

@@ -125,7 +125,9 @@ def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
         sentences.append(f"Incident: {incident_sentence(answer.timeline[0])}.")
         sentences += [f"Its effects {effects}."] if answer.timeline[1:] else []
     sentences += [_load_sentence(load.name, load.before, load.during) for load in answer.loads[:3] if load.during]
-    return [*sentences, *(f"Bottleneck of {what}: {text}." for what, text in answer.bottlenecks)]
+    sentences += [f"Bottleneck of {what}: {text}." for what, text in answer.bottlenecks]
+    fill = [f"The disks are {format_quantity(answer.fill_ratio, 'ratio')} full."] if answer.fill_ratio else []
+    return [*sentences, *fill]
 
 
 def _load_sentence(name: str, before: WindowStats | None, during: WindowStats) -> str:

@@ -18,7 +18,7 @@ def binding_limit(durations_s: Sequence[Sequence[float]]) -> Bottleneck | None:
     shares = [np.array(row) / math.fsum(row) for row in durations_s if any(row)]
     if not shares:
         return None
-    means: list[float] = np.round(np.mean(shares, axis=0), 4).tolist()
+    means = [round(float(share), 4) for share in np.array(shares).mean(axis=0)]
     return repair_bottleneck({metric_id(limit): share for limit, share in zip(LIMITS, means, strict=True)})
 
 
