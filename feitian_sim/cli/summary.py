@@ -148,13 +148,14 @@ def _incident(done: Experiment) -> list[Lines]:
 
 
 def _loads(done: Experiment) -> list[Lines]:
-    from feitian_sim.experiments.answer.text import LOAD_COLUMNS, load_rows, load_window_sentence
+    from feitian_sim.experiments.answer.text import LOAD_COLUMNS, backlog_sentences, load_rows, load_window_sentence
 
     if not any(load.has_requests for load in done.answer.loads):
         return [[]]
     head = _labelled("Loads", [load_window_sentence(done.answer) + (", run 0" if done.summary.runs > 1 else "")])
     lines = [*head, *_aligned([("", *LOAD_COLUMNS[1:]), *load_rows(done.answer)])]
-    return [lines, _cut(lines, 8)]
+    backlogs = _aligned([(sentence,) for sentence in backlog_sentences(done.answer)])
+    return [[*lines, *backlogs], [*_cut(lines, 6), *backlogs[:2]]]
 
 
 def _headlines(done: Experiment) -> list[Lines]:

@@ -27,13 +27,14 @@ class Bottleneck:
     resource: str
     share: float
     key: str
+    #: What the share is, as it follows a percentage.
+    measure: str = "of the time"
 
     @property
     def text(self) -> str:
         """At most 80 characters: ``server slots, 92 % of the time (pangu.repair.per_server)``."""
-        is_of_repair = any(limit.label == self.resource for limit in LIMITS if limit.key == self.key)
         percent = f"{100 * self.share:.0f}" if self.share >= 0.005 else "< 1"
-        rest = f", {percent} % {'of the time' if is_of_repair else 'busy'} ({self.key})"
+        rest = f", {percent} % {self.measure} ({self.key})"
         room = _MAX_WIDTH - len(rest)
         return (self.resource if len(self.resource) <= room else f"{self.resource[: room - 3]}...") + rest
 
@@ -43,6 +44,14 @@ def repair_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
     limit = max(LIMITS, key=lambda limit: values.get(pangu.metric_id(limit), 0.0))
     share = values.get(pangu.metric_id(limit), 0.0)
     return Bottleneck(limit.label, share, limit.key) if share > 0 and limit.key else None
+
+
+def detection_bottleneck(values: Mapping[str, float]) -> Bottleneck | None:
+    """Failure detection, if it takes over half of the time at risk."""
+    at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
+    if not at_risk_s or detection_s <= at_risk_s / 2:
+        return None
+    return Bottleneck("detection", min(1.0, detection_s / at_risk_s), "pangu.heartbeat.timeout")
 
 
 def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -> Bottleneck | None:
@@ -55,40 +64,37 @@ def load_bottleneck(values: Mapping[str, float], tables: Tables | None = None) -
     # The workers of OTS are those of a Fuxi service that OTS configures.
     is_ots = busiest.name == "worker" and any(value for metric, value in values.items() if metric.startswith("ots."))
     resource = f"{busiest.label} {name}" if name and name != busiest.name else f"busiest {busiest.label}"
-    return Bottleneck(resource, share, "ots.threads" if is_ots else busiest.key)
+    return Bottleneck(resource, share, "ots.threads" if is_ots else busiest.key, "busy")
 
 
 def describe_bottlenecks(values: Mapping[str, float], tables: Tables, *, has_load: bool) -> tuple[tuple[str, str], ...]:
     """What limits a run, as pairs of what is limited (``time at risk``, ``repair``, ``load``) and a description."""
     found = []
-    at_risk_s, detection_s = values.get("pangu.time_at_risk_s", 0.0), values.get("pangu.detection_s.max", 0.0)
-    if at_risk_s and detection_s > at_risk_s / 2:
-        share = min(1.0, detection_s / at_risk_s)
-        found.append(("time at risk", f"detection, {100 * share:.0f} % of the time (pangu.heartbeat.timeout)"))
+    if detection := detection_bottleneck(values):
+        found.append(("time at risk", detection.text))
     if repair := repair_bottleneck(values):
         found.append(("repair", repair.text))
     if has_load and (load := load_bottleneck(values, tables)):
-        found.append(
-            ("load", load.text if load.share >= _BUSY else f"none; busiest is {load.text.removeprefix('busiest ')}")
-        )
+        # An average says nothing about a short incident, so a low one is not reported as "no bottleneck".
+        prefix = "" if load.share >= _BUSY else "on average the busiest is "
+        found.append(("load", prefix + (load.text.removeprefix("busiest ") if prefix else load.text)))
     return tuple(found)
 
 
 def compare_bottlenecks(values: Mapping[str, Mapping[str, float]]) -> list[str]:
-    """Sentences on what limits repair and the load in each variant; ``values`` are the mean metrics by variant."""
+    """Sentences on what limits each variant; ``values`` are the mean metrics by variant."""
     sentences = []
-    for subject, find in (("Repair", repair_bottleneck), ("The load", load_bottleneck)):
-        groups: dict[tuple[str, str], dict[str, float]] = {}
+    subjects = ("Time at risk", detection_bottleneck), ("Repair", repair_bottleneck), ("The load", load_bottleneck)
+    for subject, find in subjects:
+        groups: dict[tuple[str, str, str], dict[str, float]] = {}
         for variant, means in values.items():
             found = find(means)
-            if found is not None and (find is repair_bottleneck or found.share >= _BUSY):
-                groups.setdefault((found.resource, found.key), {})[variant] = found.share
+            if found is not None and (find is not load_bottleneck or found.share >= _BUSY):
+                groups.setdefault((found.resource, found.measure, found.key), {})[variant] = found.share
         clauses = []
-        for (resource, key), shares in groups.items():
+        for (resource, measure, key), shares in groups.items():
             percents = " to ".join(dict.fromkeys(f"{100 * edge(shares.values()):.0f}" for edge in (min, max)))
             where = "all variants" if len(shares) == len(values) else ", ".join(shares)
-            clauses.append(
-                f"{resource} ({percents} % {'of the time' if subject == 'Repair' else 'busy'}; {key}) in {where}"
-            )
+            clauses.append(f"{resource} ({percents} % {measure}; {key}) in {where}")
         sentences += [f"{subject} is limited by {'; by '.join(clauses)}."] if clauses else []
     return sentences

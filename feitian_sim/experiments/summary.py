@@ -3,7 +3,7 @@
 ``summary.csv`` is tidy: one row per (axes, run, metric) with value and unit, which any tool reads. ``at_least`` is 1
 where the value is a lower bound, because an operation that it measures had not ended. ``summary.json`` has the values
 over all runs. An expectation holds when it holds in each run. Its found value is the mean if it holds, otherwise that
-of the first run in which it failed, or in which it is not known whether it holds.
+of the worst run in which it failed, or in which it is not known whether it holds.
 """
 
 from __future__ import annotations
@@ -80,6 +80,7 @@ def _verdict(expectation: Expectation, records: Sequence[RunRecord]) -> Verdict:
     failed = [outcome for outcome in outcomes if outcome.failed]
     missed = failed or [outcome for outcome in outcomes if not outcome.held]
     values = [outcome.found for outcome in outcomes if outcome.found is not None]
+    missed.sort(key=lambda outcome: -math.inf if outcome.found is None else -abs(outcome.found - expectation.limit))
     return Verdict(
         expectation.text,
         expectation.metric,

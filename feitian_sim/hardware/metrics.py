@@ -204,7 +204,7 @@ METRICS: tuple[Metric, ...] = (
         "unfinished.",
         partial(carried_bytes, "rack"),
         renamed_from="hardware.cross_rack_bytes",
-        label="traffic on rack uplinks",
+        label="uplink traffic, up plus down",
         category="total",
         better="lower",
         headline=True,

@@ -30,6 +30,8 @@ import numpy.typing as npt
 Column = npt.NDArray[Any]
 Floats = npt.NDArray[np.float64]
 _MOST_DURATIONS = 1 << 22
+#: Open operations of a running load are a backlog beyond this number and this share of all. Source: own assumption.
+_MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 
 
 class AtLeast(float):
@@ -97,7 +99,7 @@ class Durations:
         """The longest of all; a lower bound when it had not ended, or when one of ``open`` may become longer."""
         ended = float(np.max(self.ended)) if len(self.ended) else -math.inf
         still = max((float(np.max(part)) for part in (self.open, self.recurring) if len(part)), default=-math.inf)
-        if len(self.open):
+        if len(self.open) or self.has_backlog:
             return AtLeast(max(ended, still))
         return AtLeast(still, still) if still > ended else ended
 
@@ -109,7 +111,7 @@ class Durations:
         found = float(np.sum(values * weights))
         if len(self.open):
             return AtLeast(found)
-        return found if known == len(values) else AtLeast(found, found)
+        return found if known == len(values) else self._censored(found)
 
     def quantile(self, share: float) -> float:
         """The quantile with linear interpolation; where all have ended, that of :func:`numpy.quantile`."""
@@ -121,7 +123,16 @@ class Durations:
             highest, _ = _quantile(np.concatenate([self.ended, longer]), self.recurring, share)
             if highest != found:
                 return AtLeast(found, math.inf if highest > longest else highest)
-        return found if is_known else AtLeast(found, found)
+        return found if is_known else self._censored(found)
+
+    @property
+    def has_backlog(self) -> bool:
+        """Whether so many of ``recurring`` are open that the load is not being served as fast as it arrives."""
+        return len(self.recurring) > max(_MIN_BACKLOG, _BACKLOG_RATIO * len(self))
+
+    def _censored(self, value: float) -> AtLeast:
+        """A value that only ``recurring`` could raise. They are assumed to end soon, unless they are a backlog."""
+        return AtLeast(value, math.inf if self.has_backlog else value)
 
 
 #: What the computation of a metric may return: one number, many numbers, durations, or nothing to measure.

@@ -90,7 +90,7 @@ METRICS: tuple[Metric, ...] = (
         "Bytes of all replicas that were moved between servers (pangu.move, pangu.move_batch: sum of size_bytes). A "
         "lower bound while a move or a drain is unfinished.",
         lambda tables: _move_total(_moved_bytes(tables), tables),
-        label="data moved between servers",
+        label="data drained or rebalanced",
         category="total",
         better="lower",
         headline=True,

@@ -25,6 +25,8 @@ class LeaderFinder:
         self._on_move: Callable[[str], object] | None = None
         #: ``tcp://machine:port``; empty while none is known.
         self.address = ""
+        #: False until the first lookup has been answered, with an address or without.
+        self.is_resolved = False
         self._waiting: list[Callable[[], object]] = []
         directory.follow(endpoint, self._learn)
         # What is known from the start is no move: its maker does not have this object yet.
@@ -51,6 +53,7 @@ class LeaderFinder:
         self._endpoint.call(address, message, deadline_ns, on_reply, failed)
 
     def _learn(self, address: str) -> None:
+        self.is_resolved = True
         if address == self.address or not self._endpoint.alive:
             return
         old, self.address = self.address, address

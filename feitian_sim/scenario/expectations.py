@@ -90,4 +90,7 @@ def parse_expectation(text: str, metrics: MetricTable) -> Expectation:
         raise ValueError(f"{metric.id} is a single value; leave .{statistic} out")
     name = metric.id if statistic is None else f"{metric.id}.{statistic}"
     unit = metric.unit_of(name)
-    return Expectation(text, name, match["op"], parse_value(match["value"], unit, name), unit)
+    limit = parse_value(match["value"], unit, name)
+    if metric.category == "share" and unit and limit > 1:
+        raise ValueError(f"{name} is a share between 0 and 1: write {limit:g}% or {limit / 100:g}")
+    return Expectation(text, name, match["op"], limit, unit)

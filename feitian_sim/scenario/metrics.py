@@ -80,10 +80,11 @@ class MetricTable:
 
     def _unknown(self, name: str) -> str:
         near = nearest(name, self._by_id)
-        hint = f"; did you mean {near!r}?" if near else ""
+        if near:
+            return f"there is no metric {name!r}; did you mean {near!r}?"
         part = name.partition(".")[0]
         beside = [known for known in self._by_id if known.startswith(f"{part}.")]
-        return f"there is no metric {name!r}{hint} (allowed: {shortened(beside or list(self._by_id))})"
+        return f"there is no metric {name!r} (allowed: {shortened(beside or list(self._by_id))})"
 
 
 def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[Metric, ...]:

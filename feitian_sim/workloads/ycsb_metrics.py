@@ -43,7 +43,7 @@ YCSB_METRICS: tuple[Metric, ...] = (
         "dropped, and did not hang until the end of the run: for over 1 s and ten times the median latency "
         "(ots.operation). Source: as oss.available_ratio.",
         _measured(LoadRequests.availability),
-        label="OTS availability",
+        label="OTS error-free time",
         category="share",
         better="higher",
         headline=True,
@@ -56,10 +56,9 @@ YCSB_METRICS: tuple[Metric, ...] = (
         "Longest time after the warm-up from the start of an operation until the next success of any operation of its "
         "ycsb load (ots.operation).",
         _measured(LoadRequests.longest_pause_s),
-        label="OTS longest pause",
+        label="OTS longest total outage",
         category="duration",
         better="lower",
-        headline=True,
     ),
     Metric(
         "ots.operations_per_s",
@@ -90,6 +89,7 @@ YCSB_METRICS: tuple[Metric, ...] = (
         label="OTS operation latency",
         category="duration",
         better="lower",
+        headline=("max",),
         statistics=True,
     ),
     _latency("insert", "insertions of a record"),

@@ -41,6 +41,8 @@ expect:
   - dayu.machines_hit_count <= 4
   - pangu.operations_failed_count == 0
 
+show: [dayu.machines_hit_count, dayu.rollout_s.max]
+
 sweep:
   dayu.care.canary_for: [10s, 1m]
   dayu.care.batch: [10%, 50%]

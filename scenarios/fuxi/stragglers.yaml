@@ -36,5 +36,7 @@ expect:
   - fuxi.jobs_finished_count == 1
   - fuxi.jobs_unaccounted_count == 0
 
+show: [fuxi.job_completion_s.mean, fuxi.backups_count]
+
 sweep:
   fuxi.jobs.backup.enabled: [true, false]

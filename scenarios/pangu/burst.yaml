@@ -30,6 +30,8 @@ faults:
 expect:
   - pangu.wrong_bytes_count == 0
 
+show: [pangu.rack_loss_ratio, pangu.burst_loss_ratio]
+
 sweep:
   pangu.placement: [rack-spread, random, hdfs, copyset]
 

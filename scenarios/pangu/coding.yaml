@@ -40,6 +40,8 @@ expect:
   - pangu.replicas_missing_count == 0
   - pangu.operations_failed_count == 0
 
+show: [pangu.usd_per_tb_year, pangu.repair_read_bytes, pangu.time_at_risk_s, pangu.read_latency_s.p99]
+
 sweep:
   pangu.redundancy: [replicas-3, rs-6-3, rs-10-4, lrc-12-2-2]
 

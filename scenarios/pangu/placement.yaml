@@ -36,6 +36,8 @@ faults:
 expect:
   - pangu.wrong_bytes_count == 0
 
+show: [pangu.burst_loss_ratio, pangu.time_at_risk_s, pangu.usd_per_tb_year]
+
 sweep:
   pangu.placement: [rack-spread, random, hdfs, pangu, copyset]
 

@@ -33,5 +33,7 @@ expect:
   - ecs.refused_cores_ratio < 0.1
   - ecs.start_s.p95 < 10s
 
+show: [ecs.refused_cores_ratio, ecs.used_hosts_ratio, ecs.largest_rack_ratio]
+
 sweep:
   ecs.placement: [best-fit, worst-fit, first-fit, random]

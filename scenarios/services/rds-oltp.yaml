@@ -33,6 +33,8 @@ expect:
   - rds.lost_transactions_count == 0
   - rds.transaction_latency_s.p99 < 1s
 
+show: [rds.transactions_per_s, rds.commit_latency_s.p99]
+
 sweep:
   rds.databases[0].standby: [true, false]
   load[0].clients: [4, 16]

@@ -27,7 +27,14 @@ LOST, P99, READ, PRICE, TRAFFIC = "a.lost", "a.latency_s.p99", "a.read_bytes", "
 
 
 def metric(name: str, unit: str, label: str, **declared: Any) -> Metric:
-    return Metric(name, unit, "", lambda _: None, label=label, **{"better": "lower", "headline": True, **declared})
+    return Metric(
+        name,
+        unit,
+        "",
+        lambda _: None,
+        label=label,
+        **{"category": "level", "better": "lower", "headline": True, **declared},
+    )
 
 
 METRICS = (

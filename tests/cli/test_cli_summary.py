@@ -147,3 +147,34 @@ def test_a_request_that_spans_the_fault_belongs_to_the_incident() -> None:
     assert (before.rate_per_s, before.errors, before.max_s) == (0.1, 0, 1.0)
     assert (during.rate_per_s, during.errors, during.open, during.max_s) == (0.1, 1, 1, 18.0)
     assert isinstance(during.latency("max_s"), AtLeast)
+
+
+def test_an_overloaded_load_says_so_and_passes_no_latency_limit(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    """One core serves 10 requests a second and 20 arrive: half of them pile up, and their latency has no upper bound."""
+    path = tmp_path / "overload.yaml"
+    path.write_text(
+        """
+name: overload
+duration: 20s
+cluster: {racks: 1, machines_per_rack: 1, machine: {cores: 1}}
+load: [{kind: requests, machine: r0/m0, arrival: {kind: constant, rate: 20/s}, service: 100ms}]
+expect: [workloads.request_response_s.max < 1m]
+""",
+        encoding="utf-8",
+    )
+    assert _run(path, "--no-figures") == ExitCode.FAILED
+    shown = capsys.readouterr().out
+    assert shown.startswith("UNKNOWN")
+    assert "requests is not keeping up: 20" in shown
+
+
+def test_a_former_metric_id_runs_with_a_warning(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert _run(incident, "--no-figures", "--set", "expect=[pangu.restored_s < 1h]") == ExitCode.DONE
+    assert "pangu.restored_s is now pangu.restore_after_detection_s" in capsys.readouterr().err
+
+
+def test_a_share_above_one_is_rejected(incident: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    assert _run(incident, "--set", "expect=[pangu.fill_ratio < 50]") == ExitCode.REFUSED
+    assert "write 50% or 0.5" in capsys.readouterr().err

@@ -149,7 +149,7 @@ def test_a_mistake_in_drawing_does_not_cost_the_results(queue: Path, tmp_path: P
 
     with pytest.raises(ZeroDivisionError) as caught:
         run(queue, _options(tmp_path, render=render))
-    assert "only the figures are missing" in caught.value.__notes__[0]
+    assert "only the figures or the summary are missing" in caught.value.__notes__[0]
     assert Results(tmp_path / "results").runs == 1
 
 

@@ -99,8 +99,16 @@ def test_the_open_ones_are_found_by_kind_operation_and_load():
 
 def test_the_number_of_open_ones_is_a_statistic_of_durations_alone():
     tables = _tables(run__unfinished=UNFINISHED)
-    lasted = Metric("x.lasted_s", "s", "d", lambda tables: tables.durations(None, "x.done"), statistics=True)
-    shares = Metric("x.share_ratio", "", "d", lambda _: np.array([0.5]), statistics=True)
+    lasted = Metric(
+        "x.lasted_s",
+        "s",
+        "d",
+        lambda tables: tables.durations(None, "x.done"),
+        statistics=True,
+        label="x",
+        category="level",
+    )
+    shares = Metric("x.share_ratio", "", "d", lambda _: np.array([0.5]), statistics=True, label="x", category="level")
     values = measure([lasted, shares], tables)
     assert (values["x.lasted_s.count"], values["x.lasted_s.open"]) == (0, 4)
     assert "x.share_ratio.open" not in values

@@ -12,10 +12,26 @@ def _tables(warmup_s: float = 0.0) -> Tables:
     return Tables(lambda kind: happened.get(kind, {}), duration_s=10.0, warmup_s=warmup_s)
 
 
-COUNT = Metric("x.waits", "", "how many waited", lambda tables: tables.count("x.waited"))
-WAIT = Metric("x.wait_s", "s", "each wait", lambda tables: tables.settled("x.waited").get("wait_s"), statistics=True)
-NEVER = Metric("x.never_s", "s", "nothing", lambda tables: None)
-EMPTY = Metric("x.empty_s", "s", "nothing", lambda tables: tables.column("x.empty", "wait_s"), statistics=True)
+COUNT = Metric("x.waits", "", "how many waited", lambda tables: tables.count("x.waited"), label="x", category="level")
+WAIT = Metric(
+    "x.wait_s",
+    "s",
+    "each wait",
+    lambda tables: tables.settled("x.waited").get("wait_s"),
+    statistics=True,
+    label="x",
+    category="level",
+)
+NEVER = Metric("x.never_s", "s", "nothing", lambda tables: None, label="x", category="level")
+EMPTY = Metric(
+    "x.empty_s",
+    "s",
+    "nothing",
+    lambda tables: tables.column("x.empty", "wait_s"),
+    statistics=True,
+    label="x",
+    category="level",
+)
 
 
 def test_many_values_become_statistics() -> None:

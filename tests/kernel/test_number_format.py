@@ -50,11 +50,20 @@ def test_format_quantity(value: float | None, unit: str, text: str) -> None:
         ("a.read_s", "read latency"),
         ("a.read_s.p999", "read latency, p99.9"),
         ("a.read_s[new].mean", "read latency (new), mean"),
-        ("a.unlabelled", "a.unlabelled"),
         ("a.unknown.p99", "a.unknown.p99"),
     ],
 )
 def test_label_of_a_value(name: str, label: str) -> None:
     kinds = Kinds("machine", lambda _: {})
-    latency = Metric("a.read_s", "s", "", lambda _: None, label="read latency", statistics=True, tail=True, kinds=kinds)
-    assert MetricTable([latency, Metric("a.unlabelled", "", "", lambda _: None)]).label(name) == label
+    latency = Metric(
+        "a.read_s",
+        "s",
+        "",
+        lambda _: None,
+        label="read latency",
+        category="duration",
+        statistics=True,
+        tail=True,
+        kinds=kinds,
+    )
+    assert MetricTable([latency]).label(name) == label

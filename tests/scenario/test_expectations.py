@@ -15,11 +15,13 @@ from feitian_sim.scenario.metrics import MetricTable
 
 TABLE = MetricTable(
     [
-        Metric("pangu.chunk_repair_after_detection_s", "s", "d", lambda _: None, statistics=True),
-        Metric("pangu.chunks_lost", "", "d", lambda _: 0.0),
-        Metric("pangu.repair_bytes_per_s", "bytes_per_s", "d", lambda _: 0.0),
-        Metric("pangu.moved_bytes", "bytes", "d", lambda _: 0.0),
-        Metric("hardware.balance_ratio", "ratio", "d", lambda _: 0.0),
+        Metric(
+            "pangu.chunk_repair_after_detection_s", "s", "d", lambda _: None, statistics=True, label="x", category="level"
+        ),
+        Metric("pangu.chunks_lost", "", "d", lambda _: 0.0, label="x", category="level"),
+        Metric("pangu.repair_bytes_per_s", "bytes_per_s", "d", lambda _: 0.0, label="x", category="level"),
+        Metric("pangu.moved_bytes", "bytes", "d", lambda _: 0.0, label="x", category="level"),
+        Metric("hardware.balance_ratio", "ratio", "d", lambda _: 0.0, label="x", category="level"),
     ]
 )
 

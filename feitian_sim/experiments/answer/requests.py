@@ -33,6 +33,8 @@ class WindowStats:
     p50_s: float | None
     p99_s: float | None
     max_s: float | None
+    #: The arrival rate, if the open requests are a backlog that the platform does not keep up with.
+    offered_per_s: float | None = None
     #: The latency fields that are lower bounds.
     lower_bounds: tuple[str, ...] = ()
 
@@ -74,6 +76,8 @@ class Requests:
         ended_s, open_s = latency_s[chosen & ~self.failed & ~is_open], latency_s[chosen & is_open]
         found = Durations(ended_s, recurring=open_s) if len(ended_s) else Durations(ended_s, open_s)
         values = {"p50_s": found.quantile(0.5), "p99_s": found.quantile(0.99), "max_s": found.longest()} if found else {}
+        arrived = int(np.sum((self.start_s >= from_s) & (self.start_s <= until_s)))
+        is_behind = Durations(ended_s, recurring=open_s).has_backlog
         p50_s, p99_s, max_s = map(float, values.values()) if values else (None, None, None)
         return WindowStats(
             int(np.sum(ended_within & ~self.failed)) / span_s,
@@ -83,6 +87,7 @@ class Requests:
             p50_s,
             p99_s,
             max_s,
+            offered_per_s=arrived / span_s if is_behind else None,
             lower_bounds=tuple(name for name, value in values.items() if isinstance(value, AtLeast)),
         )
 

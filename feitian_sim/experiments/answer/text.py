@@ -46,7 +46,7 @@ def found_text(verdict: Verdict) -> str:
     if not verdict.held and not verdict.runs_failed:
         text += ", not finished"
     missed = verdict.runs_failed or verdict.runs - verdict.runs_held
-    return f"{text} (in {missed} of {verdict.runs} runs)" if missed and verdict.runs > 1 else text
+    return f"{text} (worst; missed in {missed} of {verdict.runs} runs)" if missed and verdict.runs > 1 else text
 
 
 def incident_sentence(trigger: Link) -> str:
@@ -91,6 +91,16 @@ def load_rows(answer: Answer) -> list[Row]:
     return [_load_row(load, compared=answer.incident_s is not None) for load in answer.loads]
 
 
+def backlog_sentences(answer: Answer) -> list[str]:
+    """A sentence for each load whose requests pile up."""
+    return [
+        f"{load.name} is not keeping up: {format_quantity(stats.offered_per_s, '1/s')} arrive, "
+        f"and {format_number(stats.open)} requests were unfinished at the end"
+        for load in answer.loads
+        if (stats := load.during) is not None and stats.offered_per_s is not None
+    ]
+
+
 def _load_row(load: LoadResult, *, compared: bool) -> Row:
     if load.before is None and load.during is None:
         return load.name, "not active" if load.has_requests else "no requests recorded"
@@ -125,6 +135,7 @@ def opening_sentences(answer: Answer, verdicts: Sequence[Verdict]) -> list[str]:
         sentences.append(f"Incident: {incident_sentence(answer.timeline[0])}.")
         sentences += [f"Its effects {effects}."] if answer.timeline[1:] else []
     sentences += [_load_sentence(load.name, load.before, load.during) for load in answer.loads[:3] if load.during]
+    sentences += [f"Load {sentence}." for sentence in backlog_sentences(answer)]
     sentences += [f"Bottleneck of {what}: {text}." for what, text in answer.bottlenecks]
     fill = [f"The disks are {format_quantity(answer.fill_ratio, 'ratio')} full."] if answer.fill_ratio else []
     return [*sentences, *fill]

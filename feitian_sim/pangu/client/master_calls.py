@@ -36,7 +36,11 @@ class MasterCalls:
             except CallFailed as error:
                 news = CallEvent(self._sim)
                 self._finder.at_next_move(partial(news.arrived, None))
-                yield from retry.wait(since_ns, f"the master does not answer: {error}", sooner=news)
+                # A new client first has to look up the master's address. That is not an outage.
+                is_lookup = not self._finder.is_resolved and not retry.retries
+                yield from retry.wait(
+                    None if is_lookup else since_ns, f"the master does not answer: {error}", sooner=news
+                )
                 if news.triggered:
                     # The backoff has grown against the previous master; the new one may need only a moment to get ready.
                     retry.reset_backoff()

@@ -102,12 +102,14 @@ class RetryPolicy:
             self._held_up_ns = since_ns
             self._held_up = self._unfinished.begin(since_ns, ClientPaused.kind, "", self._load)
 
-    def wait(self, since_ns: int, reason: str, sooner: Any = None) -> Steps:
+    def wait(self, since_ns: int | None, reason: str, sooner: Any = None) -> Steps:
         """Pause before the next try, or until the event ``sooner`` happens.
 
-        Raises :class:`PanguError` when there is no time for another try.
+        ``since_ns``: when the failed try started; None if the wait is no interruption. Raises :class:`PanguError` when
+        there is no time for another try.
         """
-        self.failed_at(since_ns)
+        if since_ns is not None:
+            self.failed_at(since_ns)
         delay_ns = int(self._delay_ns * (0.5 + self._stream.uniform()))
         self._delay_ns = min(2 * self._delay_ns, self._at_most_ns)
         if self._sim.now + delay_ns >= self._until_ns:

@@ -73,8 +73,8 @@ class GroundTruth:
         self._replicas = replicas
         self._up = IntactCount(keepers, replicas, lambda keeper: keeper.machine.up)
         self._risk = risk
-        #: The number of missing replicas in the last sample, and when it last grew.
-        self.missing = (0, 0)
+        # The context of the active master, or of the last one while there is none.
+        self._context: MasterContext | None = None
         # What the active master knows to be missing, and its locations.
         self._known_missing: tuple[Locations, Shortfall] | None = None
         # The capacity and use of the servers in the last sample, and what was published of them.
@@ -129,8 +129,9 @@ class GroundTruth:
             self._sim.emit(RepairQueue(queued, repair.running_count if repair is not None else 0))
         if core is not None and core.context.settled and facts.wants(Shortage):
             self._sim.emit(Shortage(self._shortage(core.context), core.context.missing_balance))
-        if core is not None and facts.wants(Balance):
-            self._sample_balance(core.context)
+        self._context = self._context if core is None else core.context
+        if self._context is not None and facts.wants(Balance):
+            self._sample_balance(self._context)
 
     def _shortage(self, context: MasterContext) -> int:
         locations, table = context.locations, context.state.chunks
@@ -154,8 +155,6 @@ class GroundTruth:
 
     def _sample_redundancy(self, state: MasterState) -> None:
         shortfall = self._up.shortfall(state)
-        total, (before, since_ns) = shortfall.missing, self.missing
-        self.missing = (total, self._sim.now if total > before else since_ns)
         for level, chunks in enumerate(shortfall.by_level):
             self._sim.emit(Redundancy(level, chunks))
 

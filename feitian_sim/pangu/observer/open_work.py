@@ -106,8 +106,8 @@ class OpenWork:
     def _of_masters(self) -> Iterator[Unfinished]:
         """Failures that were not detected yet, fail-overs, drains, repairs and moves.
 
-        Only a settled master knows the repairs and has moves. Without one, replicas that are missing count from when
-        their number last grew, and the moves of the last settled master count.
+        Only a settled master knows the repairs and has moves. Without one, missing replicas are yet to be queued,
+        and the moves of the last settled master count.
         """
         for since_ns in self._silent.values():
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
@@ -121,9 +121,8 @@ class OpenWork:
             yield from core.open_repairs()
             yield from core.open_moves()
             return
-        missing, since_ns = self._truth.missing
-        if missing:
-            yield Unfinished(Repair.kind, "", "", since_ns, missing)
+        if missing := self._truth.shortfall().missing:
+            yield Unfinished(Repair.kind, "", "", self._sim.now, missing)
         yield from self._left_moves
 
     def _open_corruptions(self) -> Iterator[Unfinished]:
