@@ -1,7 +1,7 @@
 """Report: the figures and the HTML page of a results folder. It reads files and knows no model.
 
 Facts become series (:mod:`.series`). Series become panels of a figure, which records every number that it draws
-(:mod:`.figure_builder`). Each file of :mod:`.figures` is one figure. :mod:`.timeline` and :mod:`.incident_phases` have
+(:mod:`.figure_builder`). Each file of :mod:`.figures` is one figure. :mod:`.timeline` has
 what figures over time share: shaded fault windows and the phases of a recovery. ``report.html`` (:mod:`.html`) shows
 the same figures with the summary, the scenario and how to repeat the run.
 
