@@ -129,7 +129,8 @@ def test_a_sweep_shows_what_its_scenario_asks_first(queue: Path, tmp_path: Path,
     assert {(row["series"], row["x"], row["x_unit"]) for row in rows} == {
         (f"cores: {cores}", mean, "s") for cores in (1, 2) for mean in ("0.001", "0.1", "0.2")
     }
-    assert all(float(row["low"]) <= float(row["y"]) <= float(row["high"]) for row in rows)
+    # The overloaded point has a backlog, and so no upper limit.
+    assert all(float(row["low"]) <= float(row["y"]) <= float(row["high"] or "inf") for row in rows)
 
 
 @pytest.mark.parametrize(
