@@ -17,6 +17,7 @@ from typing import Any, ClassVar
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.kernel.sql_connection import open_sql_connection
 
 _ODPS = ("odps",)
 #: States of tables that one answer is compared with, at most.
@@ -27,9 +28,7 @@ _ERROR = 1e-9
 
 @cache
 def _engine() -> Any:
-    import duckdb
-
-    return duckdb.connect(config={"threads": 1})
+    return open_sql_connection()
 
 
 def _parsed(text: str) -> Any:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any
 import duckdb
 import pyarrow as pa
 
+from feitian_sim.kernel.sql_connection import open_sql_connection
 from feitian_sim.services.odps.sql.catalogue import Column, Tables, TableSchema
 from feitian_sim.services.odps.sql.errors import RUNTIME, SqlError
 from feitian_sim.services.odps.sql.functions import MACROS
@@ -23,13 +24,8 @@ if TYPE_CHECKING:
 
 @cache
 def _connection() -> Any:
-    """The engine, with the functions that it lacks.
-
-    One thread, so that rows come in the same order each time; no access to files, so that a query reads tables alone;
-    no time zone of the machine.
-    """
-    connection = duckdb.connect(config={"threads": 1, "enable_external_access": False})
-    connection.execute("SET TimeZone = 'UTC'")
+    """The engine, with the functions that it lacks."""
+    connection = open_sql_connection()
     for macro in MACROS:
         connection.execute(f"CREATE MACRO {macro}")
     return connection
