@@ -126,7 +126,7 @@ def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
     """The files, and the scenarios in the folders. Raises click.BadParameter for a folder without any."""
     files: list[Path] = []
     for path in paths:
-        inside = sorted(path.glob("*.yaml")) if path.is_dir() else [path]
+        inside = sorted(filter(Path.is_file, path.glob("*.yaml"))) if path.is_dir() else [path]
         if not inside:
             raise click.BadParameter(f"the folder {path} has no file *.yaml; name a scenario, or a folder of scenarios")
         files += inside

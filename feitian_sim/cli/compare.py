@@ -16,6 +16,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table
 from feitian_sim.cli.progress import told_of_runs
 from feitian_sim.cli.summary import shown_path
+from feitian_sim.cli.untrusted_input import print_message, reading_results
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.compare import Compared
@@ -71,11 +72,12 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
         except ValueError as error:
             raise ScenarioError(str(error)) from None
     if len(paths) > 1 or paths[0].is_dir():
-        comparison = compare_results(paths)
-        for label, path in zip(comparison.labels, paths, strict=True):
-            for warning in Results(path).manifest.get("warnings", ()):
-                click.echo(f"warning: {label}: {warning}", err=True)
-        _say(comparison, None, metrics, as_json)
+        with reading_results(paths):
+            comparison = compare_results(paths)
+            for label, path in zip(comparison.labels, paths, strict=True):
+                for warning in Results(path).manifest.get("warnings", ()):
+                    print_message(f"warning: {label}: {warning}")
+            _say(comparison, None, metrics, as_json)
         return ExitCode.DONE
     return _compare_file(paths[0], metrics, as_json, **given)
 
@@ -114,7 +116,7 @@ def answer_compared(done: Compared, metrics: tuple[str, ...], as_json: bool) -> 
     print_run_warnings(done.swept)
     print_broken(done.swept)
     for failed in done.swept.failed:
-        click.echo(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}", err=True)
+        print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
     _say(done.comparison, done, metrics, as_json)
     if done.swept.failed:
         return ExitCode.SOME_FAILED

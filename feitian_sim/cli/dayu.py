@@ -15,6 +15,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
@@ -177,7 +178,7 @@ def _asked() -> str:
     return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
 
-@dayu_command.command("status", short_help="Show where a rollout stands, without simulating.")
+@dayu_command.command("status", cls=ResultsCommand, short_help="Show where a rollout stands, without simulating.")
 @click.argument("file", type=click.Path(path_type=Path), metavar="FILE|DIR")
 @_of_scenario
 @_output

@@ -10,6 +10,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.diff import Diff
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 _REMARKS_MOST = 6
 
 
-@click.command("diff", short_help="Find the first event that differs between two runs.")
+@click.command("diff", cls=ResultsCommand, short_help="Find the first event that differs between two runs.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="A B")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")

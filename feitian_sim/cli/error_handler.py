@@ -8,16 +8,21 @@ import shlex
 import sys
 import traceback
 from collections.abc import Callable
+from contextlib import redirect_stdout
+from typing import TextIO, cast
 
 import click
 
 from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.untrusted_input import PrintableStream, print_message
 
 
 def guarded(work: Callable[[], object], *, debug: bool) -> ExitCode:
     """Run ``work`` and report errors. ``work`` may return an ExitCode; any other value counts as success."""
     try:
-        outcome = work()
+        # Not stderr, where the progress bar moves the cursor; messages there use print_message.
+        with redirect_stdout(cast("TextIO", PrintableStream(sys.stdout))):
+            outcome = work()
         sys.stdout.flush()
         return outcome if isinstance(outcome, ExitCode) else ExitCode.DONE
     except click.exceptions.Exit as error:
@@ -52,7 +57,7 @@ def explained(error: Exception) -> ExitCode:
         say("; ".join([f"an invariant of the simulator was violated: {error}", *getattr(error, "__notes__", ())]))
         return ExitCode.FAILED
     if isinstance(error, ScenarioError):
-        click.echo(str(error), err=True)
+        print_message(str(error))
         return ExitCode.REFUSED
     if isinstance(error, EnvironmentRefusal):
         say(str(error))
@@ -69,7 +74,7 @@ def explained(error: Exception) -> ExitCode:
 
 def say(message: str) -> None:
     """Print a message to the user on stderr."""
-    click.echo(f"feitian: {message}", err=True)
+    print_message(f"feitian: {message}")
 
 
 def _report_bug(error: Exception) -> None:

@@ -10,6 +10,8 @@ from typing import Any
 
 import click
 
+from feitian_sim.cli.untrusted_input import ResultsCommand
+
 
 def run_and_span(what: str) -> Callable[[Callable[..., Any]], Callable[..., Any]]:
     """The options that choose a run of a results folder and a part of its time, for ``what``."""
@@ -51,7 +53,9 @@ def open_in_browser(address: str) -> None:
         click.echo(f"no browser was found: open {address}", err=True)
 
 
-@click.command("explore", short_help="Look into a run in the browser: racks, plots, facts and stories.")
+@click.command(
+    "explore", cls=ResultsCommand, short_help="Look into a run in the browser: racks, plots, facts and stories."
+)
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("the facts")
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: console.html in DIR.")

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from feitian_sim.cli.explore import run_and_span
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
 @click.group("export", short_help="Write results in formats of other tools.")
@@ -15,7 +16,7 @@ def export_command() -> None:
     """Write results in formats of other tools."""
 
 
-@export_command.command("wfformat", short_help="Write a job as WfFormat 1.5 (WfCommons).")
+@export_command.command("wfformat", cls=ResultsCommand, short_help="Write a job as WfFormat 1.5 (WfCommons).")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @click.option("--job", help="Name of a job of run 0. Default: the one with the most failures and backups.")
 @click.option(
@@ -36,7 +37,7 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
     click.echo(shown_path(path))
 
 
-@export_command.command("perfetto", short_help="Write a run as a trace for Perfetto.")
+@export_command.command("perfetto", cls=ResultsCommand, short_help="Write a run as a trace for Perfetto.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @run_and_span("what happened")
 @click.option("--calls", "most", type=click.IntRange(0), default=500_000, show_default=True, metavar="N",

@@ -48,12 +48,13 @@ def init_command(place: Path, template: str) -> None:
     there = next((path for path in paths if path.exists()), None)
     if there is not None:
         raise click.UsageError(f"{there} exists already and is not overwritten: choose another name, or move it away")
+    from feitian_sim.experiments.confinement import make_folder, write_file
     from feitian_sim.experiments.store import refusing
 
     with refusing(paths[0].parent):
-        paths[0].parent.mkdir(parents=True, exist_ok=True)
+        make_folder(paths[0].parent)
         for name, path in zip(files, paths, strict=True):
-            path.write_bytes((_FOLDER / name).read_bytes())
+            write_file(path.parent, path.name, (_FOLDER / name).read_bytes())
             click.echo(str(path))
     click.echo(f"Next: feitian run {paths[0]}", err=True)
 

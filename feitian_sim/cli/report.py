@@ -7,13 +7,15 @@ from typing import TYPE_CHECKING
 
 import click
 
+from feitian_sim.cli.untrusted_input import ResultsCommand, print_message
+
 if TYPE_CHECKING:
     from collections.abc import Callable
 
 FORMATS = ("svg", "pdf", "png")
 
 
-@click.command("report", short_help="Draw the figures and the HTML page of results again.")
+@click.command("report", cls=ResultsCommand, short_help="Draw the figures and the HTML page of results again.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 def report_command(directories: tuple[Path, ...]) -> None:
     """Write report.html and all figures into each results folder DIR."""
@@ -23,7 +25,7 @@ def report_command(directories: tuple[Path, ...]) -> None:
         _draw(directory, lambda folder: report(folder))
 
 
-@click.command("plot", short_help="Draw the figures of results.")
+@click.command("plot", cls=ResultsCommand, short_help="Draw the figures of results.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 @click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="Only this format. Repeatable.")
 def plot_command(directories: tuple[Path, ...], formats: tuple[str, ...]) -> None:
@@ -46,4 +48,4 @@ def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
         if path.suffix in (".html", ".svg"):
             click.echo(shown_path(path))
     if not paths:
-        click.echo(f"{shown_path(folder)}: no figures: {why_nothing(folder)}", err=True)
+        print_message(f"{shown_path(folder)}: no figures: {why_nothing(folder)}")

@@ -9,9 +9,10 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table, quantity
 from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
-@click.command("resume", short_help="Continue a sweep or a comparison that was stopped.")
+@click.command("resume", cls=ResultsCommand, short_help="Continue a sweep or a comparison that was stopped.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 @click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes.")
 @click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
@@ -63,7 +64,7 @@ def _resumed(
     return answer(done, as_json)
 
 
-@click.command("status", short_help="Show the progress of a sweep or a comparison.")
+@click.command("status", cls=ResultsCommand, short_help="Show the progress of a sweep or a comparison.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def status_command(directories: tuple[Path, ...], as_json: bool) -> None:

@@ -12,6 +12,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
 from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.manifest import RunRecord
@@ -86,7 +87,7 @@ def sweep_command(
 def answer(done: Swept, as_json: bool) -> ExitCode:
     """Print the results of a sweep."""
     for failed in done.failed:
-        click.echo(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}", err=True)
+        print_message(f"failed: {' '.join(failed.point.overrides)} run {failed.run}: {failed.reason}")
     print_run_warnings(done)
     print_broken(done)
     if as_json:
@@ -105,7 +106,7 @@ def print_broken(done: Swept) -> None:
         status = "did not hold" if broken.declared is None else "failed as expected"
         runs.setdefault((status, " ".join(broken.point.overrides), broken.expectation), []).append(broken.run)
     for (status, label, expectation), numbers in runs.items():
-        click.echo(f"{status}: {label} {_which(numbers)}: {expectation}", err=True)
+        print_message(f"{status}: {label} {_which(numbers)}: {expectation}")
 
 
 def _which(runs: list[int]) -> str:
@@ -119,7 +120,7 @@ def print_run_warnings(done: Swept) -> None:
         for warning in record.warnings:
             runs.setdefault((" ".join(point.overrides), warning), []).append(record.run)
     for (label, warning), numbers in runs.items():
-        click.echo(f"warning: {label} {_which(numbers)}: {warning}", err=True)
+        print_message(f"warning: {label} {_which(numbers)}: {warning}")
 
 
 def warn_of(file: Path, options: SweepOptions) -> None:
@@ -136,7 +137,7 @@ def warn_of(file: Path, options: SweepOptions) -> None:
         loaded = load(file, (*options.overrides, *point.overrides), options.seed, options.runs, data)
         said.update(dict.fromkeys(str(warning) for warning in loaded.warnings))
     for words in said:
-        click.echo(f"warning: {words}", err=True)
+        print_message(f"warning: {words}")
 
 
 def sweep_figures(folder: Path) -> list[Path]:
@@ -145,7 +146,7 @@ def sweep_figures(folder: Path) -> list[Path]:
 
     paths = render_study(folder)
     if not paths:
-        click.echo(f"no figure: {why_nothing(folder)}", err=True)
+        print_message(f"no figure: {why_nothing(folder)}")
     return paths
 
 

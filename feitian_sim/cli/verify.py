@@ -9,9 +9,10 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 
-@click.command("verify", short_help="Run a result again and compare the digests.")
+@click.command("verify", cls=ResultsCommand, short_help="Run a result again and compare the digests.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")

@@ -10,12 +10,13 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.why import Why
 
 
-@click.command("why", short_help="Find out why something happened: its causes, back to the fault.")
+@click.command("why", cls=ResultsCommand, short_help="Find out why something happened: its causes, back to the fault.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @click.option("--request", metavar="[LOAD:]ROW", help="A request of a load: why it failed, was slow or was repeated.")
 @click.option("--job", metavar="NAME", help="A job of Fuxi: what held its end up.")

@@ -13,6 +13,7 @@ from typing import Any
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.comparison_answer import answer_of
 from feitian_sim.experiments.comparison_table import expectation_label
+from feitian_sim.experiments.confinement import text_file
 from feitian_sim.experiments.goals import Goal, goal_of, ranked, value_names
 from feitian_sim.experiments.manifest import SCHEMA_VERSION, RunRecord
 from feitian_sim.experiments.paired import Difference, difference, interval_of
@@ -233,7 +234,7 @@ class Comparison:
 
     def write_csv(self, path: Path) -> None:
         """Write every metric as a table, with a row for each variant."""
-        with path.open("w", encoding="utf-8", newline="") as file:
+        with text_file(path.parent, path.name) as file:
             writer = csv.writer(file, lineterminator="\n")
             writer.writerow(
                 ("metric", "unit", "variant", "value", "low", "high", "difference", "difference_low", "difference_high",

@@ -21,6 +21,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
+from feitian_sim.experiments.confinement import write_file
 from feitian_sim.experiments.divergence import (
     Divergence,
     FactDivergence,
@@ -117,8 +118,7 @@ def _named(prepare: str) -> Prepare:
 
 def _elsewhere(loaded: Loaded, run: int, prepare: str, folder: Path, hash_seed: str, expected: str) -> dict[str, Any]:
     """Repeat a run in another process, which writes its event trace into ``folder`` if its digest is unexpected."""
-    scenario = folder / "scenario.resolved.yaml"
-    scenario.write_text(loaded.resolved_yaml(), encoding="utf-8")
+    scenario = write_file(folder, "scenario.resolved.yaml", loaded.resolved_yaml())
     copy_own_classes(loaded.policies, folder)
     data = [str(path.absolute()) for path in (loaded.base_dir, *loaded.data_dirs)]
     task = {

@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 import json
-import shutil
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.confinement import copy, remove
 from feitian_sim.experiments.store import Building
 
 _DRAWN = ("figures", "report.html")
@@ -20,23 +20,15 @@ def keep_drawings(folder: Building, summary: dict[str, Any]) -> None:
     for before in (folder.path, folder.final):
         if _summary_of(before) == json.loads(json.dumps(summary)):
             for name in _DRAWN:
-                _copy(before / name, folder.path / name)
+                if not (folder.path / name).exists():
+                    copy(before, folder.path, name)
             return
-    shutil.rmtree(folder.path / "figures", ignore_errors=True)
-    (folder.path / "report.html").unlink(missing_ok=True)
+    for name in _DRAWN:
+        remove(folder.path, name)
 
 
 def _summary_of(folder: Path) -> Any:
     try:
         return json.loads((folder / "summary.json").read_text(encoding="utf-8"))
-    except (OSError, ValueError):
+    except (OSError, ValueError, RecursionError):
         return None
-
-
-def _copy(source: Path, target: Path) -> None:
-    if target.exists():
-        return
-    if source.is_dir():
-        shutil.copytree(source, target)
-    elif source.is_file():
-        shutil.copy2(source, target)

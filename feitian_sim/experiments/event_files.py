@@ -14,6 +14,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.confinement import binary_file
 from feitian_sim.kernel import EnvironmentRefusal, EventRecorder
 from feitian_sim.kernel.event_names import EventName
 from feitian_sim.kernel.event_trace import Checkpoint, EventLine, FactLine
@@ -69,7 +70,8 @@ def _write(path: Path, columns: dict[str, Any]) -> None:
     table = pa.table(columns)
     texts = [field.name for field in table.schema if not pa.types.is_integer(field.type)]
     deltas = {name: "DELTA_BINARY_PACKED" for name in table.column_names if name not in texts}
-    pq.write_table(table, path, compression="zstd", use_dictionary=texts, column_encoding=deltas)
+    with binary_file(path.parent, path.name) as file:
+        pq.write_table(table, file, compression="zstd", use_dictionary=texts, column_encoding=deltas)
 
 
 @dataclass(frozen=True)

@@ -13,6 +13,7 @@ from typing import Any, NamedTuple
 
 import numpy as np
 
+from feitian_sim.experiments.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
 from feitian_sim.kernel.tables import Column, read_columns
 from feitian_sim.scenario.problems import shortened, suggestion
@@ -136,7 +137,7 @@ class FactLookup:
 
     def _columns(self, kind: str) -> dict[str, Column]:
         if kind not in self._read:
-            self._read[kind] = read_columns(self._folder / f"{kind}.parquet")
+            self._read[kind] = read_columns(child(self._folder, f"{kind}.parquet"))
         return self._read[kind]
 
 

@@ -9,6 +9,7 @@ import fcntl
 import os
 from pathlib import Path
 
+from feitian_sim.experiments.confinement import child, open_lock_file, remove
 from feitian_sim.kernel import EnvironmentRefusal
 
 
@@ -22,7 +23,7 @@ class FolderLock:
     def acquire(self, folder: Path) -> None:
         """Lock ``folder``. Raises EnvironmentRefusal when another process holds the lock."""
         while True:
-            descriptor = os.open(self._path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)
+            descriptor = open_lock_file(self._path.parent, self._path.name)
             try:
                 fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
             except BlockingIOError:
@@ -51,7 +52,7 @@ class FolderLock:
         """Release the lock; does nothing when it is not held."""
         if self._descriptor < 0:
             return
-        self._path.unlink(missing_ok=True)
+        remove(self._path.parent, self._path.name)
         os.close(self._descriptor)
         self._descriptor = -1
 
@@ -64,7 +65,7 @@ def _in_use(folder: Path, holder: str) -> str:
 def is_held(path: Path) -> bool:
     """Whether a process holds the lock at ``path``; does not disturb the process."""
     try:
-        descriptor = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+        descriptor = os.open(child(path.parent, path.name), os.O_RDONLY | os.O_CLOEXEC)
     except OSError:
         return False
     try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 from typing import NamedTuple
 
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.experiments.results import BASE, Results
 from feitian_sim.experiments.run_folder import run_folder
 from feitian_sim.experiments.study import points_of
@@ -29,14 +30,14 @@ def made(results: Results) -> list[Made]:
             Made((), number, digest, run_folder(runs / BASE, number)) for number, digest in enumerate(results.digests)
         ]
     failed = [(one["axes"], one["run"]) for one in results.document["failed"]]
-    finished = [
+    finished = (
         (point, number)
         for point in points_of(axes)
         for number in range(int(results.manifest["runs"]))
         if (dict(point.values), number) not in failed
-    ]
+    )
     return [
-        Made(point.overrides, number, digest, run_folder(runs / point.folder, number))
+        Made(point.overrides, number, digest, run_folder(confined(runs, point.folder), number))
         for (point, number), digest in zip(finished, results.digests, strict=False)
     ]
 

@@ -17,6 +17,7 @@ from io import StringIO
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.experiments.store import locate
 from feitian_sim.experiments.summary import measured
 from feitian_sim.kernel import EnvironmentRefusal
@@ -128,7 +129,7 @@ class Results:
             raise KeyError(f"no fact of kind {kind!r} happened{suggestion(kind, self.kinds)}")
         frames = []
         for folder in self.run_folders:
-            path = folder / "facts" / f"{kind}.parquet"
+            path = confined(folder, "facts", f"{kind}.parquet")
             if path.is_file():
                 frame = pd.DataFrame(read_columns(path))
                 frame.insert(0, "run", int(folder.name.removeprefix("run=")))
@@ -143,7 +144,7 @@ class Results:
 
         def read(kind: str) -> dict[str, Any]:
             self._kept.check_folder()
-            path = folder / "facts" / f"{kind}.parquet"
+            path = confined(folder, "facts", f"{kind}.parquet")
             return read_columns(path) if path.is_file() else {}
 
         return Tables(read, duration_s=about["duration_s"], warmup_s=about["warmup_s"])

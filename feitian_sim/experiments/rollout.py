@@ -8,18 +8,17 @@ that knew all answers.
 
 from __future__ import annotations
 
-import os
-import shutil
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
-from pydantic import BaseModel, ConfigDict, ValidationError
+from pydantic import BaseModel, ConfigDict, ValidationError, model_validator
 
 from feitian_sim.dayu.config import Answer, DayuConfig
 from feitian_sim.dayu.plan import Batch
+from feitian_sim.experiments.confinement import check_tree, child, remove, write_file
 from feitian_sim.experiments.lock import FolderLock
 from feitian_sim.experiments.progress import Listener
 from feitian_sim.experiments.results import Results
@@ -55,6 +54,15 @@ class Kept(BaseModel):
     #: The folder of its results in this one, and the digest.
     results: str = ""
     digest: str = ""
+
+    @model_validator(mode="after")
+    def _check_consistent(self) -> Self:
+        if not isinstance(self.scenario.get("name"), str):
+            raise ValueError("its scenario has no name")
+        DayuConfig.model_validate(self.scenario.get("dayu"))
+        if self.gate is not None and not self.rollouts:
+            raise ValueError("it has an open gate, but no rollout")
+        return self
 
     @property
     def is_steered(self) -> bool:
@@ -99,7 +107,7 @@ class Steered:
 def kept_at(source: Source) -> Steered:
     """Rollout of a scenario as its folder has it; ``source.file`` may also be the rollout folder. Simulates nothing."""
     if source.file.is_dir():
-        return Steered(source.file, _read(source.file))
+        return Steered(source.file, _read(check_tree(source.file)))
     loaded = source.load()
     folder = _folder(source, loaded)
     kept = _read(folder)
@@ -189,7 +197,7 @@ def roll_back(source: Source, render: Render | None, listener: Listener | None) 
 
 
 def _folder(source: Source, loaded: Loaded) -> Path:
-    return source.output / f"{loaded.scenario.name}.rollout"
+    return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
 
 
 def _begun(loaded: Loaded, ask: bool) -> Kept:
@@ -231,7 +239,7 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
     _write(folder, now)
     if kept.gate is not None and kept.results != now.results:
         # The results up to the gate that was open are in the new ones.
-        shutil.rmtree(folder / kept.results, ignore_errors=True)
+        remove(folder, kept.results)
     return Steered(folder, now, done, len(kept.answers) - len(now.answers))
 
 
@@ -302,9 +310,13 @@ def _locked(folder: Path) -> Iterator[None]:
 
 
 def _read(folder: Path) -> Kept:
-    path = folder / _KEPT
+    path = child(folder, _KEPT)
     try:
-        return Kept.model_validate_json(path.read_bytes())
+        kept = Kept.model_validate_json(path.read_bytes())
+        child(folder, kept.results)
+        return kept
+    except EnvironmentRefusal as error:
+        raise EnvironmentRefusal(f"{path}: results: {error}") from None
     except FileNotFoundError:
         raise EnvironmentRefusal(f"{folder} has no rollout: begin one with feitian dayu apply FILE") from None
     except (OSError, ValidationError) as error:
@@ -314,9 +326,7 @@ def _read(folder: Path) -> Kept:
 
 def _write(folder: Path, kept: Kept) -> None:
     with refusing(folder):
-        new = folder / f".{_KEPT}"
-        new.write_text(kept.model_dump_json(indent=2) + "\n", encoding="utf-8")
-        os.replace(new, folder / _KEPT)
+        write_file(folder, _KEPT, kept.model_dump_json(indent=2) + "\n")
 
 
 def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:

@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import inf
-from typing import Any
+from typing import Annotated, Any
 
-from pydantic import BaseModel, ConfigDict
+from pydantic import BaseModel, ConfigDict, Field
 
 from feitian_sim.dayu.plan import PACKAGE
 from feitian_sim.kernel.metric import Tables
+
+#: A simulated time in seconds. The limit is that of a 64-bit count of nanoseconds.
+_Seconds = Annotated[float, Field(ge=0, le=2**63 / 1e9)]
 
 
 class _Entry(BaseModel):
@@ -28,11 +31,11 @@ class BatchHistory(_Entry):
     machines: tuple[str, ...]
     is_canary: bool
     is_back: bool
-    ordered_s: float
+    ordered_s: _Seconds
     got: int = 0
     away: int = 0
-    got_s: float | None = None
-    gate_s: float | None = None
+    got_s: _Seconds | None = None
+    gate_s: _Seconds | None = None
     verdict: str = ""
     found: str = ""
 
@@ -45,11 +48,11 @@ class RolloutHistory(_Entry):
     """
 
     versions: dict[str, str]
-    began_s: float
-    ended_s: float | None
+    began_s: _Seconds
+    ended_s: _Seconds | None
     outcome: str
     reason: str = ""
-    paused_s: float | None = None
+    paused_s: _Seconds | None = None
     machines_hit: int = 0
     batches: tuple[BatchHistory, ...] = ()
 
@@ -63,7 +66,7 @@ class RolloutHistory(_Entry):
 class OpenGate(_Entry):
     """Gate that waits for the operator. ``found``: alarms, or processes that did not start; ``away``: machines."""
 
-    at_s: float
+    at_s: _Seconds
     batch: BatchHistory
     found: str
     away: tuple[str, ...]

@@ -7,7 +7,6 @@ folder, marked as interrupted.
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -16,6 +15,7 @@ from time import monotonic
 
 from feitian_sim.experiments import summary as summaries
 from feitian_sim.experiments.answer.answer import Answer, answer_of
+from feitian_sim.experiments.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.estimate_pieces import pieces_of
 from feitian_sim.experiments.event_files import recorder_for
@@ -135,7 +135,7 @@ def _simulate(
     runs = scenario.runs + (1 if scenario.twin else 0)
     reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, pieces_of(loaded) if listener else ())
     with refusing(folder.final):
-        (folder.path / "scenario.resolved.yaml").write_text(loaded.resolved_yaml(), encoding="utf-8")
+        write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
         copy_own_classes(loaded.policies, folder.path)
     for number in range(scenario.runs):
         done = run_once(loaded, number, reporter, None, recorder_for(options.events))
@@ -155,9 +155,9 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
         relative = Path(part.reference.rpartition(":")[0])
         if not relative.is_absolute() and ".." not in relative.parts:
             for file in (part.file, *imported_beside(part.file)):
-                target = (folder / relative).parent / file.relative_to(part.file.parent)
-                target.parent.mkdir(parents=True, exist_ok=True)
-                shutil.copyfile(file, target)
+                target = relative.parent / file.relative_to(part.file.parent)
+                make_folder(folder, *target.parent.parts)
+                write_file(folder, target.as_posix(), file.read_bytes())
 
 
 def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, began: Began) -> Experiment:
@@ -212,13 +212,11 @@ def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Beg
         return
     finished = {f"run={record.run:04}" for record in records}
     with refusing(folder.final):
-        for path in sorted(folder.path.iterdir()):
-            if path.name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json"):
-                shutil.rmtree(path) if path.is_dir() else path.unlink()
-        shutil.rmtree(folder.path / "runs" / TWIN, ignore_errors=True)
+        for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{TWIN}"):
+            remove(folder.path, name)
         for path in sorted((folder.path / "runs" / BASE).iterdir()):
             if path.name not in finished:
-                shutil.rmtree(path)
+                remove(folder.path, f"runs/{BASE}/{path.name}")
         _write_manifest(loaded, folder, records, began, "interrupted")
         kept = folder.keep_interrupted()
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")

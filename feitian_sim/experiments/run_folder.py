@@ -9,10 +9,10 @@ from __future__ import annotations
 import json
 import math
 import os
-import shutil
 from itertools import count
 from pathlib import Path
 
+from feitian_sim.experiments.confinement import confined, make_folder, move, remove, write_file
 from feitian_sim.experiments.event_files import write_events
 from feitian_sim.experiments.manifest import RunRecord
 from feitian_sim.experiments.single_run import Done
@@ -34,10 +34,9 @@ def run_folder(folder: Path, number: int) -> Path:
 def write_run(folder: Path, number: int, done: Done) -> None:
     """Write the folder of a run, such as ``folder/run=0007``."""
     final = run_folder(folder, number)
-    path = folder / f".{final.name}-{os.getpid()}-{next(_written)}"
+    path = make_folder(folder, f".{final.name}-{os.getpid()}-{next(_written)}", exist_ok=False)
     record = done.record
-    path.mkdir(parents=True)
-    done.facts.write_parquet(path / "facts")
+    done.facts.write_parquet(confined(path, "facts"))
     _write_answers(path / "answers", done.tables)
     if done.recorder is not None:
         write_events(path, done.recorder)
@@ -56,14 +55,14 @@ def write_run(folder: Path, number: int, done: Done) -> None:
         },
     )
     cost = {"facts": record.facts, "cpu_seconds": record.cpu_seconds, "wall_seconds": record.wall_seconds}
-    (path / "DONE").write_text(f"{record.digest}\n{json.dumps(cost)}\n", encoding="utf-8")
+    write_file(path, "DONE", f"{record.digest}\n{json.dumps(cost)}\n")
     try:
-        path.rename(final)
+        move(folder, path.name, final.name)
     except OSError:
         if not (final / "DONE").is_file():
             raise
         # Another process has written the same result first.
-        shutil.rmtree(path)
+        remove(folder, path.name)
 
 
 def _write_answers(path: Path, tables: Tables) -> None:
@@ -71,11 +70,11 @@ def _write_answers(path: Path, tables: Tables) -> None:
     found = tables.columns(_ANSWER)
     if not found:
         return
-    path.mkdir()
+    make_folder(path.parent, path.name)
     for load, name, text in zip(*(found[column].tolist() for column in ("load", "name", "text")), strict=True):
         # A name may have characters that no file may have.
         plain = "".join(one if one.isalnum() or one in "-_." else "_" for one in f"{load}.{name}")
-        (path / f"{plain}.csv").write_text(text, encoding="utf-8")
+        write_file(path, f"{plain}.csv", text)
 
 
 def finished_runs(folder: Path) -> list[Path]:
@@ -89,7 +88,7 @@ def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
     """The facts in the folder of a run; each table is read when it is first needed."""
 
     def read(kind: str) -> dict[str, Column]:
-        path = folder / "facts" / f"{kind}.parquet"
+        path = confined(folder, "facts", f"{kind}.parquet")
         return read_columns(path) if path.is_file() else {}
 
     return Tables(read, duration_s=duration_s, warmup_s=warmup_s)
@@ -115,11 +114,11 @@ def read_record(path: Path) -> RunRecord | None:
             about["warmup_s"],
             tuple(about["warnings"]),
         )
-    except (OSError, ValueError, KeyError):
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
         return None
 
 
 def remove_unfinished(folder: Path) -> None:
     """Remove the partial folders of killed runs under ``folder``."""
     for path in sorted(folder.rglob(f"{_UNFINISHED}*")):
-        shutil.rmtree(path, ignore_errors=True)
+        remove(folder, path.relative_to(folder).as_posix())

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
+from feitian_sim.experiments.confinement import check_tree, child, make_folder, move, remove
 from feitian_sim.experiments.lock import FolderLock
 from feitian_sim.experiments.signals import deferred
 from feitian_sim.kernel import EnvironmentRefusal
@@ -25,13 +26,17 @@ _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 
 
 class Building:
-    """A results folder that is being written at ``path``, and will be moved to ``final``."""
+    """A results folder that is being written at ``path``, and will be moved to ``final``.
+
+    Raises EnvironmentRefusal if one of its names is taken by a symbolic link or a special file.
+    """
 
     def __init__(self, final: Path) -> None:
-        self.final = final
-        self.path = final.with_name(f".{final.name}.partial")
-        self._replaced = final.with_name(f".{final.name}.replaced")
-        self.interrupted = final.with_name(f"{final.name}.interrupted")
+        self._root = final.parent
+        self.final = child(self._root, final.name)
+        self.path = child(self._root, f".{final.name}.partial")
+        self._replaced = child(self._root, f".{final.name}.replaced")
+        self.interrupted = child(self._root, f"{final.name}.interrupted")
         #: Where the folder was moved to; None until then.
         self.placed: Path | None = None
 
@@ -40,40 +45,41 @@ class Building:
         if self._replaced.exists():
             # A process was killed between the two renames: the older result is still valid unless there is a newer one.
             if self.final.exists():
-                shutil.rmtree(self._replaced)
+                remove(self._root, self._replaced.name)
             else:
-                self._replaced.rename(self.final)
+                move(self._root, self._replaced.name, self.final.name)
         if self.final.exists() and not is_results_folder(self.final):
             raise EnvironmentRefusal(
                 f"{self.final} exists and is not a results folder: move it away, or choose another folder with -o DIR"
             )
+        check_tree(self.final)
         if take_up:
-            if not self.path.exists():
-                (self.interrupted if self.interrupted.exists() else self.final).rename(self.path)
+            present = check_tree(next((path for path in (self.path, self.interrupted) if path.exists()), self.final))
+            move(self._root, present.name, self.path.name)
             return
-        shutil.rmtree(self.path, ignore_errors=True)
-        self.path.mkdir()
+        remove(self._root, self.path.name)
+        make_folder(self._root, self.path.name, exist_ok=False)
 
     def commit(self) -> Path:
         """Move the complete folder into place, replacing an older result of the same name."""
         with refusing(self.final), deferred():
-            _move_whole(self.path, self.final, self._replaced)
+            _move_whole(self._root, self.path.name, self.final.name, self._replaced.name)
             self.placed = self.final
-            shutil.rmtree(self.interrupted, ignore_errors=True)
+            remove(self._root, self.interrupted.name)
         return self.final
 
     def keep_interrupted(self) -> Path:
         """Move the finished runs to a folder that cannot be taken for a complete result."""
         with refusing(self.interrupted), deferred():
-            shutil.rmtree(self.interrupted, ignore_errors=True)
-            self.path.rename(self.interrupted)
+            remove(self._root, self.interrupted.name)
+            move(self._root, self.path.name, self.interrupted.name)
             self.placed = self.interrupted
         return self.interrupted
 
     def abandon(self, *, keeping: bool = False) -> None:
         """Remove the hidden folder, or with ``keeping`` only if it has no finished run."""
         if not (keeping and any(self.path.rglob("DONE"))):
-            shutil.rmtree(self.path, ignore_errors=True)
+            remove(self._root, self.path.name)
 
 
 @contextmanager
@@ -85,30 +91,31 @@ def building(root: Path, folder_name: str, *, take_up: bool = False, keeping: bo
     or when the disk is full.
     """
     root = root.absolute()
-    final = root / folder_name
+    final = child(root, folder_name)
+    made = Building(final)
     with refusing(final):
         probe(root)
         lock = FolderLock(root / f".{folder_name}.lock")
         lock.acquire(final)
     try:
-        made = Building(final)
         with refusing(final):
             made.begin(take_up=take_up)
         yield made
     finally:
-        if made.placed is None:
-            made.abandon(keeping=keeping)
-        lock.release()
+        try:
+            if made.placed is None:
+                made.abandon(keeping=keeping)
+        finally:
+            lock.release()
 
 
 def probe(root: Path) -> None:
     """Create ``root`` and check that it can be written and has space. Raises EnvironmentRefusal or OSError."""
     if root.exists() and not root.is_dir():
         raise EnvironmentRefusal(f"{root} is a file: results need a folder, choose one with -o DIR")
-    root.mkdir(parents=True, exist_ok=True)
-    trial = root / f".writable-{os.getpid()}"
-    trial.mkdir()
-    trial.rmdir()
+    make_folder(root)
+    trial = make_folder(root, f".writable-{os.getpid()}", exist_ok=False)
+    remove(root, trial.name)
     free_bytes = shutil.disk_usage(root).free
     if free_bytes < FREE_BYTES_LEAST:
         raise EnvironmentRefusal(
@@ -143,17 +150,17 @@ def _words(error: OSError, folder: Path) -> str:
     return f"{folder} cannot be written: {reason} ({where}); choose another folder with -o DIR"
 
 
-def _move_whole(source: Path, target: Path, aside: Path) -> None:
-    shutil.rmtree(aside, ignore_errors=True)
-    if target.exists():
-        target.rename(aside)
+def _move_whole(root: Path, source: str, target: str, aside: str) -> None:
+    remove(root, aside)
+    if (root / target).exists():
+        move(root, target, aside)
     try:
-        source.rename(target)
+        move(root, source, target)
     except OSError:
         with suppress(OSError):
-            aside.rename(target)
+            move(root, aside, target)
         raise
-    shutil.rmtree(aside, ignore_errors=True)
+    remove(root, aside)
 
 
 def is_results_folder(path: Path) -> bool:
@@ -162,15 +169,15 @@ def is_results_folder(path: Path) -> bool:
 
 
 def locate(path: Path) -> Path:
-    """The results folder at ``path``, or the only one under it. Raises EnvironmentRefusal."""
+    """The results folder at ``path``, or the only one under it, checked for links. Raises EnvironmentRefusal."""
     if is_results_folder(path):
-        return path
+        return check_tree(path)
     if not path.is_dir():
         raise EnvironmentRefusal(f"{path}: there is no such results folder")
-    inside = sorted(child for child in path.iterdir() if child.is_dir() and is_results_folder(child))
+    inside = sorted(entry for entry in path.iterdir() if entry.is_dir() and is_results_folder(entry))
     if len(inside) == 1:
-        return inside[0]
+        return check_tree(child(path, inside[0].name))
     if not inside:
         raise EnvironmentRefusal(f"{path} is not a results folder: it has no manifest.json")
-    names = ", ".join(child.name for child in inside[:8])
+    names = ", ".join(entry.name for entry in inside[:8])
     raise EnvironmentRefusal(f"{path} has {len(inside)} results folders: name one of them: {names}")

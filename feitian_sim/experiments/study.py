@@ -13,8 +13,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from hashlib import blake2b
 from pathlib import Path
-from typing import Any, Literal
+from typing import Any, Literal, get_args
 
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.experiments.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.summary import write_json
 from feitian_sim.experiments.task import Task
@@ -103,7 +104,7 @@ class Study:
                 self.data,
                 hashes[point],
                 run,
-                folder / "runs" / point.folder,
+                confined(folder, "runs", point.folder),
             )
             for number, (point, run) in enumerate(self.todo)
         }
@@ -204,7 +205,8 @@ def read_plan(folder: Path) -> dict[str, Any]:
         raise EnvironmentRefusal(f"{folder} is not the folder of a sweep or a comparison: it has no {PLAN}") from None
     except (OSError, ValueError) as error:
         raise EnvironmentRefusal(f"{folder / PLAN} cannot be read: {error}") from None
-    assert isinstance(plan, dict)
+    if not isinstance(plan, dict) or plan.get("kind") not in get_args(Kind):
+        raise EnvironmentRefusal(f"{folder / PLAN} is not the plan of a sweep or a comparison")
     return plan
 
 

@@ -16,6 +16,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.confinement import text_file, write_file
 from feitian_sim.experiments.manifest import SCHEMA_VERSION, RunRecord
 from feitian_sim.experiments.statistics import Estimate, mean, over_runs
 from feitian_sim.kernel.metric import AtLeast, Metric, without_kind
@@ -175,7 +176,7 @@ def write_csv(
     values: Sequence[Sequence[str]] = (),
 ) -> None:
     """The tidy table: one row per run and metric; for a sweep with its axes, and each record's ``values`` on them."""
-    with path.open("w", encoding="utf-8", newline="") as file:
+    with text_file(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow((*axes, *CSV_COLUMNS))
         for number, record in enumerate(records):
@@ -188,4 +189,4 @@ def write_csv(
 
 def write_json(path: Path, document: Mapping[str, Any]) -> None:
     """Write a JSON document that people can read."""
-    path.write_text(json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n", encoding="utf-8")
+    write_file(path.parent, path.name, json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")

@@ -8,7 +8,7 @@ others: it is listed, and the sweep reports it at the end. Finished runs are kep
 from __future__ import annotations
 
 import fnmatch
-import shutil
+import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -19,6 +19,7 @@ from typing import Any
 from feitian_sim.experiments import summary as summaries
 from feitian_sim.experiments.asked import asked
 from feitian_sim.experiments.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.executors import Engine, HereEngine
 from feitian_sim.experiments.goals import value_names
@@ -181,7 +182,8 @@ def resume(directory: str | Path, options: SweepOptions, listener: Listener | No
 
 def unfinished(directory: Path) -> tuple[Path, str, Path]:
     """Root and name of the result that ``directory`` is or will be, and the folder that has most of it now."""
-    directory = directory.absolute()
+    # The user may name a link to the folder; the names that are derived from it must not be links.
+    directory = Path(os.path.realpath(directory)) if directory.is_symlink() else directory.absolute()
     name = directory.name.removesuffix(".interrupted")
     if name.startswith(".") and name.endswith(".partial"):
         name = name.removesuffix(".partial")[1:]
@@ -189,7 +191,7 @@ def unfinished(directory: Path) -> tuple[Path, str, Path]:
     made = Building(final)
     for present in (made.path, made.interrupted, final):
         if present.is_dir():
-            return directory.parent, name, present
+            return directory.parent, name, check_tree(present)
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
     matching = fnmatch.filter(stopped_in(directory.parent), name)
     if len(matching) > 1:
@@ -232,7 +234,7 @@ def carried_out(
     outcomes: dict[int, Outcome] = {number: record for number, record in read.items() if record is not None}
     missing = {number: task for number, task in tasks.items() if number not in outcomes}
     for task in missing.values():
-        shutil.rmtree(task.run_folder, ignore_errors=True)
+        remove(folder.path, task.run_folder.relative_to(folder.path).as_posix())
     began_s, at_first = monotonic(), len(outcomes)
     try:
         for number, outcome in options.engine.outcomes(missing):
@@ -314,7 +316,7 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
     headers = [header for header, _ in columns.values()]
     values = [tuple(columns[key][1][value] for key, value in point.values) for point, _ in records]
     with refusing(folder.final):
-        (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
+        write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
         summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
         copy_own_classes(study.policies, folder.path)
         summary = _summary(study, found, units)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from pathlib import Path
 
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.experiments.manifest import file_hash, versions
 from feitian_sim.experiments.progress import Listener, ProgressReporter
 from feitian_sim.experiments.repetition import loaded_again, made
@@ -76,7 +77,7 @@ def _changed(results: Results) -> list[str]:
         # Figures may be drawn again at any time, in another style or format.
         if name.startswith("figures/") or name == "report.html":
             continue
-        path = results.directory / name
+        path = confined(results.directory, name)
         if not path.is_file() or file_hash(path) != about["sha256"]:
             changed.append(name)
     return changed

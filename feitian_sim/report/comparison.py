@@ -20,6 +20,7 @@ from matplotlib.axes import Axes
 from matplotlib.ticker import NullFormatter
 
 from feitian_sim.experiments.comparison_table import is_significant
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
@@ -122,7 +123,7 @@ class Compared:
         number = self.labels.index(label)
         axes = plan["points"][number]["axes"]
         folders = [path for path in sorted(self.folder.glob("runs/**/run=*")) if _is_at(path, self.folder, axes)]
-        paths = [folder / "facts" / f"{kind}.parquet" for folder in folders]
+        paths = [confined(folder, "facts", f"{kind}.parquet") for folder in folders]
         return [read_columns(path) for path in paths if path.is_file()]
 
 

@@ -24,6 +24,7 @@ from matplotlib.lines import Line2D
 from matplotlib.textpath import text_to_path
 from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator
 
+from feitian_sim.experiments.confinement import make_folder, write_file
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.series import Series
@@ -92,15 +93,9 @@ class Drawing(Figure):
 
     def save(self, folder: Path, formats: Sequence[str] = DRAWN) -> list[Path]:
         """Write the picture in each format, and the data."""
-        folder.mkdir(parents=True, exist_ok=True)
-        paths = []
-        for image_format in formats:
-            path = folder / f"{self.name}.{image_format}"
-            path.write_bytes(self.image(image_format))
-            paths.append(path)
-        path = folder / f"{self.name}.csv"
-        path.write_text(self.csv(), encoding="utf-8")
-        return [*paths, path]
+        make_folder(folder)
+        paths = [write_file(folder, f"{self.name}.{image_format}", self.image(image_format)) for image_format in formats]
+        return [*paths, write_file(folder, f"{self.name}.csv", self.csv())]
 
     def _repr_png_(self) -> tuple[bytes, dict[str, int]]:
         """The picture for notebooks: on a screen one and a half times as wide as in print."""

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Sequence
+from html import escape
 from itertools import groupby
 from operator import attrgetter
 from typing import Any
@@ -80,11 +81,11 @@ def inline_svg(drawing: Drawing) -> str:
     text = re.sub(r"<metadata>.*?</metadata>", "", text, flags=re.DOTALL)
     text = re.sub(r'\sxmlns(:\w+)?="[^"]*"', "", text)
     text = text.replace("xlink:href", "href")
-    prefix = f"{drawing.name}-"
+    prefix = re.sub(r"[^\w.-]", "_", drawing.name) + "-"
     text = re.sub(r'\bid="([^"]+)"', rf'id="{prefix}\1"', text)
     text = re.sub(r'href="#([^"]+)"', rf'href="#{prefix}\1"', text)
     text = re.sub(r"url\(#([^)]+)\)", rf"url(#{prefix}\1)", text)
-    return text.replace("<svg", f'<svg role="img" aria-label="{drawing.title}"', 1)
+    return text.replace("<svg", f'<svg role="img" aria-label="{escape(drawing.title)}"', 1)
 
 
 def shown_figure(drawing: Drawing) -> dict[str, Any]:

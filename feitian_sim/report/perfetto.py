@@ -22,9 +22,10 @@ import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.experiments.call_recording import CallRecording, Stay
+from feitian_sim.experiments.confinement import child, output_file
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, Unfinished
 from feitian_sim.report.curves import curves_of
-from feitian_sim.report.stored_run import StoredRun, is_routine, output_file
+from feitian_sim.report.stored_run import StoredRun, is_routine
 
 #: The groups that are no machines, in their order.
 _FAULTS, _LOADS, _CLUSTER = _GROUPS = ("faults", "loads", "cluster")
@@ -71,7 +72,7 @@ def write_trace(
 ) -> Exported:
     """Write what a run did between two times, by default into its results folder. Raises EnvironmentRefusal."""
     check_installed()
-    path = output or run.results.directory / f"trace{f'-{run.number}' if run.number else ''}.pftrace"
+    path = output or child(run.results.directory, f"trace{f'-{run.number}' if run.number else ''}.pftrace")
     sources = (
         _faults(run),
         _requests(run, from_s, to_s),

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
+from feitian_sim.experiments.confinement import check_tree, write_file
 from feitian_sim.report import durability
 from feitian_sim.report import sweep_figure as crossing
 from feitian_sim.report.comparison import drawings
@@ -16,12 +17,14 @@ from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.scaling import render_sweep
 from feitian_sim.report.style import COLUMN_IN, DRAWN
 
+_PAGE = "report.html"
+
 
 def render(
     folder: str | Path, formats: Sequence[str] = DRAWN, twin: bool = True, width_in: float = COLUMN_IN
 ) -> list[Path]:
     """Write ``figures/<name>.<format>`` and ``figures/<name>.csv`` for a results folder; returns the paths."""
-    if (Path(folder) / durability.DOCUMENT).is_file():
+    if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
         return _render_durability(Path(folder), formats)
     evidence = Evidence(folder)
     if evidence.is_sweep:
@@ -31,30 +34,30 @@ def render(
 
 def report(folder: str | Path, formats: Sequence[str] = DRAWN, twin: bool = True) -> list[Path]:
     """Write the figures and ``report.html`` of a results folder, drawing each figure once; returns the paths."""
-    if (Path(folder) / durability.DOCUMENT).is_file():
+    if (check_tree(Path(folder)) / durability.DOCUMENT).is_file():
         return _render_durability(Path(folder), formats)
     evidence = Evidence(folder)
     if evidence.is_sweep:
         return render_study(folder, formats)
     shown = gallery(evidence, twin=twin)
     paths = shown.save(evidence.folder / "figures", formats)
-    return [*paths, _written(evidence.folder, page(evidence, shown))]
+    return [*paths, write_file(evidence.folder, _PAGE, page(evidence, shown))]
 
 
 def render_study(folder: str | Path, formats: Sequence[str] = DRAWN) -> list[Path]:
     """Write the figures of a sweep or a comparison, and a comparison's page; returns the paths."""
-    folder = Path(folder)
+    folder = check_tree(Path(folder))
     if not (folder / "comparison.json").is_file():
         return render_sweep(folder, formats)
     drawn = drawings(folder)
     paths = [path for drawing in drawn for path in drawing.save(folder / "figures", formats)]
-    return [*paths, _written(folder, comparison_page(folder, drawn))]
+    return [*paths, write_file(folder, _PAGE, comparison_page(folder, drawn))]
 
 
 def _render_durability(folder: Path, formats: Sequence[str]) -> list[Path]:
     drawn = durability.drawings(folder)
     paths = [path for drawing in drawn for path in drawing.save(folder / "figures", formats)]
-    return [*paths, _written(folder, durability.page(folder, drawn))]
+    return [*paths, write_file(folder, _PAGE, durability.page(folder, drawn))]
 
 
 def why_nothing(folder: str | Path) -> str:
@@ -64,11 +67,3 @@ def why_nothing(folder: str | Path) -> str:
     is_sweep = (folder / "plan.json").is_file() and not (folder / "comparison.json").is_file()
     drawn = crossing.draw(folder) if is_sweep else None
     return drawn.reason if isinstance(drawn, Omitted) else "no fact has data for a figure"
-
-
-def _written(folder: Path, text: str) -> Path:
-    whole = folder / "report.html"
-    partial = whole.with_name(".report.html.partial")
-    partial.write_text(text, encoding="utf-8")
-    partial.replace(whole)
-    return whole

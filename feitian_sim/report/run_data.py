@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.answer import Answer
+from feitian_sim.experiments.confinement import check_tree, confined
 from feitian_sim.experiments.run_folder import stored_tables
 from feitian_sim.experiments.summary import Verdict, measured
 from feitian_sim.kernel import EnvironmentRefusal
@@ -39,7 +40,7 @@ class Evidence:
     """A results folder, opened for the report. Raises EnvironmentRefusal for any other folder."""
 
     def __init__(self, folder: str | Path) -> None:
-        self.folder = Path(folder)
+        self.folder = check_tree(Path(folder))
         #: The manifest: how, from what and with which versions the results were made.
         self.manifest = _document(self.folder / "manifest.json")
         self._summary = _document(self.folder / "summary.json")
@@ -136,6 +137,7 @@ class Evidence:
 
     def finished(self, axes: str) -> tuple[Tables, ...]:
         """The finished runs in a folder under ``runs/``: ``base``, ``twin``, or a point of a study."""
+        confined(self.folder, "runs", axes)
         done = sorted(self.folder.glob(f"runs/{axes}/run=*/DONE"))
         return tuple(stored_tables(path.parent, self.duration_s, self.warmup_s) for path in done)
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager, suppress
 from functools import cached_property
 from pathlib import Path
-from typing import Any, BinaryIO
+from typing import Any
 
 import numpy as np
 
+from feitian_sim.experiments.confinement import confined
 from feitian_sim.experiments.fact_lookup import FactLookup, LoadRequests
 from feitian_sim.experiments.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results import Results
@@ -71,7 +71,7 @@ class StoredRun:
         inside = f"{self.made.folder.relative_to(directory).as_posix()}/"
         listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
         for name in (f"{inside}DONE", *listed):
-            if not (directory / name).is_file():
+            if not confined(directory, name).is_file():
                 raise EnvironmentRefusal(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
 
     def check_span(self, from_s: float, to_s: float) -> None:
@@ -157,21 +157,6 @@ def failed(columns: Mapping[str, Column]) -> Column:
 def natural_order(name: str) -> tuple[str | int, ...]:
     """Sort key by which ``r2`` comes before ``r10``."""
     return tuple(int(part) if place % 2 else part for place, part in enumerate(re.split(r"(\d+)", name)))
-
-
-@contextmanager
-def output_file(path: Path) -> Iterator[BinaryIO]:
-    """A file to write to, which gets its name when it is complete. Raises EnvironmentRefusal."""
-    partial = path.with_name(f".{path.name}.partial")
-    try:
-        with partial.open("wb") as file:
-            yield file
-        partial.replace(path)
-    except OSError as error:
-        raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}; choose another file with -o") from None
-    finally:
-        with suppress(OSError):
-            partial.unlink()
 
 
 def _read(path: Path) -> dict[str, Column]:

@@ -16,6 +16,7 @@ from typing import Any
 
 import numpy as np
 
+from feitian_sim.experiments.confinement import child, output_file
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, natural, tasks_of
@@ -44,8 +45,9 @@ def export_job(folder: Path, job: str | None = None) -> tuple[str, dict[str, Any
 def write_job(folder: Path, job: str | None, path: Path | None) -> Path:
     """Write the document of a job; by default into the results folder, under the job's name."""
     name, document = export_job(folder, job)
-    path = path or folder / f"{_id(name)}.wfformat.json"
-    path.write_text(json.dumps(document, indent=1) + "\n", encoding="utf-8")
+    path = path or child(folder, f"{_id(name)}.wfformat.json")
+    with output_file(path) as file:
+        file.write(f"{json.dumps(document, indent=1)}\n".encode())
     return path
 
 

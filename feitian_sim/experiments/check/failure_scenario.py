@@ -14,6 +14,7 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, judge
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Arena, Trial
+from feitian_sim.experiments.confinement import child, make_folder, write_file
 from feitian_sim.kernel import EnvironmentRefusal, InvariantError, Simulation
 from feitian_sim.scenario import Loaded, load_text
 from feitian_sim.scenario.wiring import Platform
@@ -41,10 +42,9 @@ def keep(arena: Arena, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
     claim = f"Does {finding.invariant} hold: {finding.claim}?"
     text = text_in_folder(arena.document(trial, name, claim), arena.loaded, folder)
     # The same seed gives another failure under another profile or with another content of the scenario.
-    path = folder / f"{name}-{arena.profile}-{arena.loaded.config_hash}.yaml"
+    path = child(folder, f"{name}-{arena.profile}-{arena.loaded.config_hash}.yaml")
     try:
-        folder.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
+        write_file(make_folder(folder), path.name, text)
     except OSError as error:
         raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}") from None
     loaded = load_text(text, folder, str(path), data=arena.loaded.data_dirs)

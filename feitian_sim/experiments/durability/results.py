@@ -7,6 +7,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.experiments.confinement import check_tree
 from feitian_sim.experiments.durability.words import remarks, table_rows
 
 if TYPE_CHECKING:
@@ -17,7 +18,7 @@ class DurabilityResults:
     """A results folder of ``feitian durability``. ``document`` is the content of its ``durability.json``."""
 
     def __init__(self, directory: Path, draw: Callable[[Path, str], Any]) -> None:
-        self.directory = directory
+        self.directory = check_tree(directory)
         self.document: dict[str, Any] = json.loads((directory / "durability.json").read_text(encoding="utf-8"))
         self._draw = draw
 

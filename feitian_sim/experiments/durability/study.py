@@ -16,6 +16,7 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments import manifest
+from feitian_sim.experiments.confinement import text_file, write_file
 from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
 from feitian_sim.experiments.run import copy_own_classes
@@ -183,7 +184,7 @@ def study(
     with building(output, name) as folder:
         document = assessed(path, options, tell)
         with refusing(folder.final):
-            (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
+            write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
             copy_own_classes(tuple(part for _, loaded in variants for part in loaded.policies), folder.path)
             write_json(folder.path / DOCUMENT, document)
             _write_csv(folder.path / "summary.csv", document)
@@ -209,7 +210,7 @@ def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
 
 def _write_csv(path: Path, document: Mapping[str, Any]) -> None:
     units = {one["name"]: one["unit"] for one in document["metrics"]}
-    with path.open("w", encoding="utf-8", newline="") as file:
+    with text_file(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(
             [*document["axes"], "metric", "value", "low", "high", "unit", "effective_samples", "method", "left_out"]

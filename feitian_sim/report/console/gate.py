@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.dayu.plan import PACKAGE, Batch
+from feitian_sim.experiments.confinement import child
 from feitian_sim.experiments.rollout import Kept, Steered, offered_answers
 from feitian_sim.experiments.rollout_history import BatchHistory, RolloutHistory, reached
 from feitian_sim.kernel.number_format import format_seconds
@@ -29,7 +30,7 @@ _NAMES_MOST = 8
 def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
     """The document of the page for a rollout as it is now. ``plan``: the batches of its last rollout."""
     kept = steered.kept
-    run = StoredRun(steered.folder / kept.results)
+    run = StoredRun(child(steered.folder, kept.results))
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, began_s=0, ended_s=None, outcome="")
     # Packages only arrive: they restart nothing, and have a gate only if they fail.
     begun = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]

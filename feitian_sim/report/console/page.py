@@ -15,13 +15,14 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows
+from feitian_sim.experiments.confinement import child, output_file
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer
 from feitian_sim.report.curves import Curves, curves_of, unseen_repairs_ratio
 from feitian_sim.report.machine_views import STATES, View, views_of
 from feitian_sim.report.run_data import Evidence
-from feitian_sim.report.stored_run import NotRecorded, StoredRun, output_file
+from feitian_sim.report.stored_run import NotRecorded, StoredRun
 
 #: A page holds at most so many facts, and fewer if their block would be larger than this. It then opens in a few seconds.
 FACTS_MOST = 1_500_000
@@ -46,7 +47,7 @@ def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, 
     """
     run.check_span(from_s, to_s)
     found = document(run, from_s, to_s)
-    path = output or run.results.directory / f"console{f'-{run.number}' if run.number else ''}.html"
+    path = output or child(run.results.directory, f"console{f'-{run.number}' if run.number else ''}.html")
     with output_file(path) as file:
         file.write(html(found).encode())
     return Written(path, tuple(found["notices"]))

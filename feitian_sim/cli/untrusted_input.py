@@ -1,0 +1,92 @@
+"""Handling of text and files from other people: terminal control characters, and damaged results folders."""
+
+from __future__ import annotations
+
+import io
+import re
+import traceback
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any, TextIO
+
+import click
+
+#: C0 and C1 control characters, except tab and line ends. A terminal executes them: OSC 52 writes to the clipboard.
+_CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)")
+#: An error that passed through one of these modules came from a simulation, whose input had been validated.
+_SIMULATING = ("feitian_sim.experiments.single_run", "feitian_sim.scenario.wiring")
+
+
+def printable(text: str) -> str:
+    """The text with control characters written as escapes, in a form that is also valid in a JSON string."""
+    return _CONTROL.sub(lambda match: f"\\u{ord(match[0]):04x}", text)
+
+
+def print_message(text: str) -> None:
+    """Print a line that may quote a file on stderr, with its control characters escaped."""
+    click.echo(printable(text), err=True)
+
+
+class PrintableStream(io.TextIOBase):
+    """A text stream that passes everything through :func:`printable`."""
+
+    encoding = "utf-8"
+    errors = "strict"
+
+    def __init__(self, stream: TextIO) -> None:
+        self._stream = stream
+
+    def write(self, text: str) -> int:
+        """Write the text, and return its length."""
+        self._stream.write(printable(text))
+        return len(text)
+
+    def flush(self) -> None:
+        """Flush the underlying stream."""
+        self._stream.flush()
+
+    def close(self) -> None:
+        """Do nothing: the underlying stream belongs to the caller."""
+
+    def isatty(self) -> bool:
+        """Whether the underlying stream is a terminal."""
+        return self._stream.isatty()
+
+    def fileno(self) -> int:
+        """The descriptor of the underlying stream."""
+        return self._stream.fileno()
+
+
+@contextmanager
+def reading_results(folders: Sequence[Path]) -> Iterator[None]:
+    """Report an unexpected error in the block as EnvironmentRefusal: a file in one of the folders is damaged.
+
+    Any value in any file may be missing or of another type, and the hashes in the manifest prove nothing, because
+    whoever changes a file can update them. Errors in a repeated simulation are still reported as bugs.
+    """
+    from feitian_sim.kernel.errors import EnvironmentRefusal, FeitianError
+
+    try:
+        yield
+    except (FeitianError, click.ClickException, click.Abort, click.exceptions.Exit, BrokenPipeError, MemoryError):
+        raise
+    except Exception as error:
+        if any(frame.f_globals.get("__name__") in _SIMULATING for frame, _ in traceback.walk_tb(error.__traceback__)):
+            raise
+        reason = str(error).partition("\n")[0][:200]
+        raise EnvironmentRefusal(
+            f"{' or '.join(map(str, folders))} has a file that is damaged or from another version "
+            f"({type(error).__name__}: {reason}): run the scenario again. If this version wrote the folder and it is "
+            "unchanged, this is a bug in feitian: please report it with the output of --debug"
+        ) from error
+
+
+class ResultsCommand(click.Command):
+    """A command whose path arguments are results folders; it runs inside :func:`reading_results`."""
+
+    def invoke(self, ctx: click.Context) -> Any:
+        """Run the command."""
+        given = next(ctx.params[str(param.name)] for param in self.params if isinstance(param, click.Argument))
+        with reading_results(given if isinstance(given, tuple) else [given]):
+            return super().invoke(ctx)

@@ -1,0 +1,175 @@
+"""Path confinement: the only module of ``experiments``, ``report`` and ``cli`` that writes or deletes files.
+
+A results folder may come from someone else, so neither its entries nor the names in its files are trusted.
+:func:`confined` decides whether a path is inside a folder, and every other function here calls it. The ``root`` that the
+functions take is the user's choice and may be, or lead through, a symbolic link; nothing below it may.
+
+A reader calls :func:`check_tree` once when it opens a folder, and :func:`confined` for each name that it takes from a
+file. A file is never written in place, so a hard link cannot carry a write out of the folder. A process that modifies
+the folder while a command runs is outside this boundary.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+import stat
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from io import TextIOWrapper
+from pathlib import Path
+from typing import BinaryIO, TextIO
+
+from feitian_sim.kernel import EnvironmentRefusal
+
+
+def confined(root: Path, *names: str) -> Path:
+    """The path ``root/names...``, which need not exist. Each name is a relative path with ``/`` as its separator.
+
+    Raises EnvironmentRefusal for a name that is absolute, is empty or has a part ``.`` or ``..``, and for a path that
+    is, or leads through, anything but a regular file or a directory: a symbolic link, a FIFO, a socket or a device.
+    """
+    path = root
+    for name in names:
+        parts = name.split("/")
+        if "\0" in name or any(part in ("", ".", "..") for part in parts):
+            raise EnvironmentRefusal(
+                f"{name!r} is not a path inside {root}: it must be relative and not empty, and have no part '.' or '..'"
+            )
+        for part in parts:
+            path /= part
+            try:
+                mode = path.lstat().st_mode
+            except (FileNotFoundError, NotADirectoryError):
+                continue
+            except (OSError, ValueError) as error:
+                raise EnvironmentRefusal(f"{path} cannot be accessed: {getattr(error, 'strerror', error)}") from None
+            if not (stat.S_ISREG(mode) or stat.S_ISDIR(mode)):
+                kind = "a symbolic link" if stat.S_ISLNK(mode) else "a FIFO, socket or device"
+                raise EnvironmentRefusal(
+                    f"{path} is {kind}, but results consist of regular files and folders only: remove it, or replace it "
+                    "with a copy"
+                )
+    return path
+
+
+def child(root: Path, name: str) -> Path:
+    """The same as :func:`confined`, for a name that must be directly in ``root``."""
+    if "/" in name:
+        raise EnvironmentRefusal(f"{name!r} is not a plain name of a file or folder in {root}: it must have no '/'")
+    return confined(root, name)
+
+
+def check_tree(root: Path) -> Path:
+    """Apply :func:`confined` to everything under ``root``, and return ``root``. Raises EnvironmentRefusal.
+
+    Entries that another process removes meanwhile are skipped, as is a ``root`` that is not a folder.
+    """
+    pending = [root]
+    while pending:
+        folder = pending.pop()
+        try:
+            with os.scandir(folder) as entries:
+                # The directory entry has the file type, so the many regular files need no system call.
+                names = [entry.name for entry in entries if not entry.is_file(follow_symlinks=False)]
+        except (FileNotFoundError, NotADirectoryError):
+            continue
+        except OSError as error:
+            raise EnvironmentRefusal(f"{folder} cannot be read: {error.strerror}") from None
+        pending += [confined(folder, name) for name in sorted(names)]
+    return root
+
+
+def make_folder(root: Path, *names: str, exist_ok: bool = True) -> Path:
+    """Create a folder with its parents, and return its path. Raises EnvironmentRefusal or OSError."""
+    path = confined(root, *names)
+    path.mkdir(parents=True, exist_ok=exist_ok)
+    return path
+
+
+@contextmanager
+def binary_file(root: Path, name: str) -> Iterator[BinaryIO]:
+    """A new file, which replaces ``root/name`` when it is complete. Raises EnvironmentRefusal or OSError."""
+    path = confined(root, name)
+    partial = child(path.parent, f".{path.name}.partial")
+    try:
+        partial.unlink(missing_ok=True)
+        with partial.open("xb") as file:
+            yield file
+        partial.replace(path)
+    finally:
+        with suppress(OSError):
+            partial.unlink()
+
+
+@contextmanager
+def text_file(root: Path, name: str) -> Iterator[TextIO]:
+    """The same as :func:`binary_file`, for UTF-8 text without translation of line ends."""
+    with binary_file(root, name) as file, TextIOWrapper(file, encoding="utf-8", newline="") as text:
+        yield text
+
+
+def write_file(root: Path, name: str, content: str | bytes) -> Path:
+    """Write a whole file, text as UTF-8, and return its path. Raises EnvironmentRefusal or OSError."""
+    with binary_file(root, name) as file:
+        file.write(content.encode() if isinstance(content, str) else content)
+    return root / name
+
+
+@contextmanager
+def output_file(path: Path) -> Iterator[BinaryIO]:
+    """The file for an export: one that the user named with ``-o``, or a default from :func:`confined`.
+
+    The user may name a symbolic link, a pipe or a device. Raises EnvironmentRefusal.
+    """
+    try:
+        target = Path(os.path.realpath(path))
+        is_stream = path.exists() and not path.is_file()
+        with path.open("wb") if is_stream else binary_file(target.parent, target.name) as file:
+            yield file
+    except BrokenPipeError:
+        raise
+    except OSError as error:
+        raise EnvironmentRefusal(f"{path} cannot be written: {error.strerror}; choose another file with -o") from None
+
+
+def copy(source: Path, target: Path, name: str) -> None:
+    """Copy the file or folder ``name``, if it exists, between two roots. Raises EnvironmentRefusal or OSError."""
+    path = confined(source, name)
+    if path.is_dir():
+        make_folder(target, name)
+        for entry in sorted(path.iterdir()):
+            copy(source, target, f"{name}/{entry.name}")
+    elif path.is_file():
+        write_file(target, name, path.read_bytes())
+
+
+def move(root: Path, source: str, target: str) -> None:
+    """Rename a file or folder under ``root``. Raises EnvironmentRefusal or OSError."""
+    confined(root, source).rename(confined(root, target))
+
+
+def remove(root: Path, name: str) -> None:
+    """Remove a file, or a folder with its content, as far as the file system allows. Raises EnvironmentRefusal.
+
+    Symbolic links in the folder are removed, not followed.
+    """
+    path = confined(root, name)
+    if path.is_dir():
+        shutil.rmtree(path, ignore_errors=True)
+    else:
+        with suppress(OSError):
+            path.unlink()
+
+
+def open_lock_file(root: Path, name: str) -> int:
+    """Open or create a lock file for reading and writing; returns its descriptor. Raises EnvironmentRefusal or OSError.
+
+    This is the only file that is written in place, so it must not have a second name.
+    """
+    path = child(root, name)
+    descriptor = os.open(path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, 0o644)
+    if os.fstat(descriptor).st_nlink > 1:
+        os.close(descriptor)
+        raise EnvironmentRefusal(f"the lock file {path} is a hard link to another file: remove it")
+    return descriptor
