@@ -293,7 +293,7 @@ def test_names_in_a_scenario_stay_in_the_output_folder(site: Site):
 @pytest.mark.slow
 def test_the_folder_of_a_check_is_confined(site: Site):
     """A check writes one scenario for each failure. The failure is made up, which saves the search."""
-    arena, finding = Arena(load(site.root / "queue.yaml", ["check={}"]), "none"), Finding(0, "G6")
+    arena, finding = Arena(load(site.root / "queue.yaml", ["check={}", "duration=10s"]), "none"), Finding(0, "G6")
     write = partial(keep, arena, Mock(trial=arena.trial(0), finding=finding), finding, site.out)
     path = write().path
     plant(path, lambda path: path.hardlink_to(site.secret))
