@@ -14,6 +14,9 @@ From Python::
     found.table                      # every metric of every variant, with its difference to the baseline
     found.plot("pareto")             # a matplotlib Figure
 
+``run``, ``compare`` and ``durability`` execute the code that the scenario names and print its files on stderr; ``load``
+executes nothing (SECURITY.md).
+
 Importing this package imports no large library; the command is ``feitian`` (:mod:`feitian_sim.cli`).
 """
 
@@ -21,6 +24,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any
+
+from feitian_sim.trust import announcing
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -33,6 +38,7 @@ if TYPE_CHECKING:
 __all__ = ["compare", "durability", "load", "run"]
 
 
+@announcing()
 def run(
     path: str | Path,
     seed: int | None = None,
@@ -72,6 +78,7 @@ def run(
     return load(experiment.run(path, options).directory)
 
 
+@announcing()
 def compare(
     path: str | Path,
     vary: Mapping[str, Iterable[Any]] | None = None,
@@ -113,6 +120,7 @@ def compare(
     return ComparisonResults(done.swept.directory, ComparisonPlots)
 
 
+@announcing()
 def durability(
     path: str | Path,
     vary: Mapping[str, Iterable[Any]] | None = None,

@@ -18,7 +18,7 @@ from tests.metric_properties import check
 
 @pytest.mark.parametrize("name", shipped())
 def test_it_lints_clean(name: str, capsys: pytest.CaptureFixture[str]):
-    assert invoke(["lint", str(path_of(name))]) == ExitCode.DONE
+    assert invoke(["lint", "--trust", str(path_of(name))]) == ExitCode.DONE
     assert "0 problems" in capsys.readouterr().err
 
 

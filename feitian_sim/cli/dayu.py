@@ -15,6 +15,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import LINES_MOST, print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.trust import Trust, trusting
 
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
@@ -26,14 +27,19 @@ if TYPE_CHECKING:
 ANSWERS = ("go", "pause", "rollback", "stop")
 _ROW = ("role", "version", "batches", "machines", "from", "to", "gates")
 Command = Callable[..., Any]
+#: What a subcommand lets a scenario do (SECURITY.md). Any other has ``Trust.NONE``.
+TRUST = {"plan": Trust.READ, "status": Trust.READ, "apply": Trust.NAMED, "rollback": Trust.NAMED, "serve": Trust.NAMED}
 
 
 @click.group("dayu", short_help="Plan and carry out rollouts of new versions, also step by step.")
-def dayu_command() -> None:
+@click.pass_context
+def dayu_command(ctx: click.Context) -> None:
     """Plan and carry out the rollouts that the section `dayu` of a scenario orders.
 
     `feitian explain dayu` has its keys: releases, the care with which they are rolled out, and orders.
+    apply, rollback and serve execute the code that the scenario file names; plan and status do not.
     """
+    ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
 
 
 def _of_scenario(command: Command) -> Command:

@@ -10,6 +10,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.trust_option import trust_option
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.diff import Diff
@@ -21,6 +22,7 @@ _REMARKS_MOST = 6
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="A B")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
+@trust_option()
 def diff_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) -> ExitCode:
     """Find the first event, and the first canonical fact, that differ between the results folders A and B.
 

@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 
 from feitian_sim.cli.explore import run_and_span
+from feitian_sim.cli.trust_option import trust_option
 
 
 @click.group("export", short_help="Write results in formats of other tools.")
@@ -44,6 +45,7 @@ def wfformat_command(directory: Path, job: str | None, output: Path | None) -> N
 @click.option("-o", "--output", type=click.Path(path_type=Path, dir_okay=False), help="Default: trace.pftrace in DIR.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
+@trust_option()
 def perfetto_command(
     directory: Path, run: int, from_s: float, to_s: float, most: int, output: Path | None, as_json: bool, quiet: bool
 ) -> None:

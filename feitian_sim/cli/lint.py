@@ -8,31 +8,40 @@ import click
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json
+from feitian_sim.cli.trust_option import trust_option
 
 _FILE = click.Path(path_type=Path)
+_TRUST_HELP = "Execute the Python code that the scenario names, to check its classes and their options."
 
 
 @click.command("lint", short_help="Check scenario files without running them.")
 @click.argument("files", nargs=-1, required=True, type=_FILE, metavar="FILE...")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
+@trust_option(_TRUST_HELP)
 def lint_command(files: tuple[Path, ...], as_json: bool) -> ExitCode:
-    """Show every mistake in each FILE, as file:line:column: message."""
+    """Show every mistake in each FILE, as file:line:column: message.
+
+    Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
+    """
     from feitian_sim.scenario import load
     from feitian_sim.scenario.problems import Problem, ScenarioProblems
 
     problems: list[tuple[str, Problem]] = []
     for file in files:
         try:
-            problems += [("warning", problem) for problem in load(file).warnings]
+            loaded = load(file)
+            problems += [("warning", problem) for problem in loaded.warnings]
+            problems += [("note", problem) for problem in loaded.unchecked]
         except ScenarioProblems as error:
             problems += [("error", problem) for problem in error.problems]
+            problems += [("note", problem) for problem in error.unchecked]
     wrong = sum(level == "error" for level, _ in problems)
     if as_json:
         print_json({"schema_version": 1, "ok": not wrong, "problems": [_row(*found) for found in problems]})
     else:
         for level, problem in problems:
             text = str(problem)
-            click.echo(text if level == "error" else f"{problem.position}: warning: {problem.message}")
+            click.echo(text if level == "error" else f"{problem.position}: {level}: {problem.message}")
         click.echo(f"{_counted(len(files), 'file')}, {_counted(wrong, 'problem')}", err=True)
     return ExitCode.REFUSED if wrong else ExitCode.DONE
 
@@ -64,14 +73,20 @@ def _row(level: str, problem: object) -> dict[str, object]:
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
 @click.option("--hash", "only_hash", is_flag=True, help="Print only the hash in the name of the results folder.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
+@trust_option(_TRUST_HELP)
 def show_command(
     file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], data: Path | None, only_hash: bool,
     as_json: bool,
 ) -> None:  # fmt: skip
-    """Print FILE as it would be run, with defaults, extended files and settings filled in."""
+    """Print FILE as it would be run, with defaults, extended files and settings filled in.
+
+    Python code that the scenario names (file.py:Class) is not executed without --trust.
+    """
     from feitian_sim.scenario import load
 
     loaded = load(file, overrides, seed, runs, [data] if data else [])
+    for problem in loaded.unchecked:
+        click.echo(f"{problem.position}: note: {problem.message}", err=True)
     if only_hash:
         click.echo(loaded.config_hash)
     elif as_json:

@@ -13,6 +13,7 @@ import click
 
 from feitian_sim.cli.error_handler import guarded
 from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.trust import Trust, announcing, trusting
 
 #: Every subcommand, with its module and its line in ``--help``, so that help imports none of them.
 COMMANDS: dict[str, tuple[str, str]] = {
@@ -43,6 +44,12 @@ COMMANDS: dict[str, tuple[str, str]] = {
     "doctor": ("feitian_sim.cli.doctor", "Check the environment: versions, folders, disk space."),
     "completion": ("feitian_sim.cli.completion", "Print the completion script for bash, zsh or fish."),
     "version": ("feitian_sim.cli.version", "Print the version."),
+}
+
+#: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
+TRUST: dict[str, Trust] = {
+    **dict.fromkeys(("run", "estimate", "compare", "sweep", "place", "durability", "check", "validate"), Trust.NAMED),
+    **dict.fromkeys(("lint", "show"), Trust.READ),
 }
 
 
@@ -81,13 +88,19 @@ class Commands(click.Group):
 @click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
 @click.option("--version", is_flag=True, is_eager=True, expose_value=False, callback=lambda *given: _version(*given))
 @click.option("--debug", is_flag=True, help="Show tracebacks.")
-def feitian(debug: bool) -> None:
+@click.pass_context
+def feitian(ctx: click.Context, debug: bool) -> None:
     """Simulate the Feitian (Apsara) cloud platform: clusters, load and faults from a YAML file.
 
     Start with `feitian init` and `feitian run quickstart.yaml`. Exit codes: 0 done, all expectations held;
     1 an expectation, invariant or validation failed; 2 wrong usage, input or environment; 3 internal error;
     4 some runs of a sweep or a comparison failed; 130 or 143 interrupted.
+
+    A scenario can name Python code (file.py:Class). Commands that simulate a scenario file execute that code and print
+    its files. All others, including lint, show and the commands for results folders, execute it only with --trust.
     """
+    ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
+    ctx.with_resource(announcing())
 
 
 def _version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:

@@ -9,6 +9,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import one_for_json, print_json, print_table, quantity
 from feitian_sim.cli.progress import told_of_runs
+from feitian_sim.cli.trust_option import trust_option
 
 
 @click.command("resume", short_help="Continue a sweep or a comparison that was stopped.")
@@ -20,6 +21,7 @@ from feitian_sim.cli.progress import told_of_runs
 @click.option("--no-figures", is_flag=True, help="Draw no figures.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
+@trust_option()
 def resume_command(
     directories: tuple[Path, ...], jobs: int, engine: str, scheduler: str | None, no_figures: bool, as_json: bool,
     quiet: bool,

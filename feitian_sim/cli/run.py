@@ -43,6 +43,8 @@ def run_command(
     Running the same again replaces its results. With another seed, other settings or changed input files the results
     go to another folder, such as results/<name>-seed2-runs5-<hash>. The exit code is 1 when an expectation did not
     hold.
+
+    Python code that FILE names (file.py:Class) is executed with your permissions, and its files are printed.
     """
     from feitian_sim.experiments.run import Options, run
     from feitian_sim.experiments.signals import interruptible

@@ -10,6 +10,7 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.trust_option import trust_option
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.why import Why
@@ -25,6 +26,7 @@ if TYPE_CHECKING:
 @click.option("--all", "unfolded", is_flag=True, help="Print every step.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
+@trust_option()
 def why_command(
     directory: Path, request: str | None, job: str | None, chunk: str | None, fact: str | None, run: int,
     unfolded: bool, as_json: bool, quiet: bool,

@@ -16,6 +16,7 @@ from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.facts import FactBus
 from feitian_sim.kuafu.facts import CallAnswered, CallArrived, CallEnded, CallMade
+from feitian_sim.trust import replaying
 
 
 @dataclass(slots=True)
@@ -96,6 +97,7 @@ class CallRecording:
         self.lives[fact.machine, fact.role, fact.incarnation][1].end(time_ns)
 
 
+@replaying()
 def record_calls(results: Results, one: Made, recording: CallRecording, listener: Listener | None = None) -> None:
     """Repeat a run into ``recording``. Raises EnvironmentRefusal for a run that cannot be repeated."""
     loaded = loaded_again(results, one.overrides)

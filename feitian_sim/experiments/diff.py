@@ -21,6 +21,7 @@ from feitian_sim.experiments.results import Results
 from feitian_sim.experiments.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, EventRecorder
 from feitian_sim.kernel.event_trace import CHECKPOINT_EVERY, EventLine
+from feitian_sim.trust import replaying
 
 _AGAIN = "run it again with --events or --event-lines"
 #: Properties that are compared first: key of the manifest, and its name in the remark.
@@ -116,6 +117,7 @@ def _lines(
     return list(repeated.lines())
 
 
+@replaying()
 def _repeat(results: Results, number: int, recorder: EventRecorder, listener: Listener | None) -> None:
     loaded = loaded_again(results)
     run_once(loaded, number, ProgressReporter(listener, 1, loaded.scenario.duration / SECOND), 0, recorder)

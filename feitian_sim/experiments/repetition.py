@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable, Mapping
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from feitian_sim.experiments.results import BASE, Results
 from feitian_sim.experiments.run_folder import run_folder
+from feitian_sim.experiments.stored_scenario import load_stored
 from feitian_sim.experiments.study import points_of
 from feitian_sim.kernel import EnvironmentRefusal
-from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario import Loaded
+from feitian_sim.trust import replaying
 
 
 class Made(NamedTuple):
@@ -41,15 +44,25 @@ def made(results: Results) -> list[Made]:
     ]
 
 
+@replaying()
 def loaded_again(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
-    """The scenario of the results as it was run, with the settings of a point."""
-    manifest = results.manifest
-    return load(
-        results.directory / "scenario.resolved.yaml",
-        overrides,
-        seed=results.seed,
-        data=[manifest["base_dir"], *manifest.get("data_dirs", ())],
-    )
+    """The scenario of the results as it was run, with the settings of a point. Run it within ``replaying()``.
+
+    Raises ScenarioProblems that list its code and the files outside the folder, unless the level is ``Trust.ALL``.
+    """
+    return all_loaded_again(results, [overrides])[0]
+
+
+@replaying()
+def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
+    """As :func:`loaded_again`, for the settings of several points; the error has the problems of all."""
+    path = results.directory / "scenario.resolved.yaml"
+    return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
+
+
+def recorded_dirs(manifest: Mapping[str, Any]) -> list[Path]:
+    """The folders in which the original run searched for its input files, according to its manifest."""
+    return [Path(folder) for folder in (manifest["base_dir"], *manifest.get("data_dirs", ()))]
 
 
 def check_repeated(results: Results, one: Made, digest: str) -> None:

@@ -14,9 +14,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal
+from typing import Annotated, Any, Literal
 
-from pydantic import BaseModel, ConfigDict, ValidationError
+from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError
 
 from feitian_sim.dayu.config import Answer, DayuConfig
 from feitian_sim.dayu.plan import Batch
@@ -34,6 +34,8 @@ from feitian_sim.scenario.resolved import resolved_data
 from feitian_sim.scenario.rollouts import planned
 
 _KEPT = "rollout.json"
+#: A setting that :func:`_with_order` writes. The folder may be foreign, and any other key could name code or files.
+_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.orders\[[0-9]+\]|duration|sample_every)=")]
 
 
 class Kept(BaseModel):
@@ -49,7 +51,7 @@ class Kept(BaseModel):
     ask: bool
     answers: tuple[Answer, ...] = ()
     #: The operator's orders after the end of the run, as settings of the scenario.
-    orders: tuple[str, ...] = ()
+    orders: tuple[_Order, ...] = ()
     rollouts: tuple[RolloutHistory, ...] = ()
     gate: OpenGate | None = None
     #: The folder of its results in this one, and the digest.

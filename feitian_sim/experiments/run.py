@@ -25,12 +25,13 @@ from feitian_sim.experiments.results import BASE
 from feitian_sim.experiments.run_folder import run_folder, stored_tables, write_run
 from feitian_sim.experiments.single_run import run_once
 from feitian_sim.experiments.store import Building, building, refusing
+from feitian_sim.experiments.stored_scenario import copy_inputs
 from feitian_sim.experiments.summary import Summary, write_json
 from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
-from feitian_sim.scenario.inputs import imported_beside
+from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 TWIN = "twin"
@@ -137,6 +138,7 @@ def _simulate(
     with refusing(folder.final):
         (folder.path / "scenario.resolved.yaml").write_text(loaded.resolved_yaml(), encoding="utf-8")
         copy_own_classes(loaded.policies, folder.path)
+        copy_inputs(loaded.portable_inputs, folder.path)
     for number in range(scenario.runs):
         done = run_once(loaded, number, reporter, None, recorder_for(options.events))
         with refusing(folder.final):
@@ -231,6 +233,7 @@ def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], 
         "config_hash": loaded.config_hash,
         "inputs": dict(loaded.inputs),
         "scenario_file": str(loaded.path),
+        "fault_lines": list(loaded.fault_lines),
         "base_dir": str(loaded.base_dir.absolute()),
         "data_dirs": [str(path) for path in loaded.data_dirs if path.is_dir()],
         "seed": scenario.seed,

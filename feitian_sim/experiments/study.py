@@ -15,17 +15,25 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Any, Literal
 
+from ruamel.yaml import YAML
+
 from feitian_sim.experiments.manifest import SCHEMA_VERSION
+from feitian_sim.experiments.stored_scenario import copy_inputs, input_dirs, load_stored
 from feitian_sim.experiments.summary import write_json
 from feitian_sim.experiments.task import Task
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel.data_files import is_within
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.extends import read_extended
 from feitian_sim.scenario.overrides import key_path
+from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 Axes = dict[str, tuple[str, ...]]
 Kind = Literal["sweep", "compare"]
 PLAN = "plan.json"
+#: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
+SOURCE = "scenario.source.yaml"
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,6 +77,12 @@ class Study:
     hashes: tuple[str, ...]
     #: The user-defined classes of all points.
     policies: tuple[OwnPart, ...]
+    #: The small input files of all points, by name.
+    inputs: Mapping[str, Path]
+    #: The names of all input files of all points.
+    input_names: tuple[str, ...]
+    #: The scenario file that the user named; ``path`` is its copy when the study is resumed.
+    origin: Path
     #: The point that the others of a comparison are compared with.
     baseline: int = 0
     #: Condition until which runs are added, as text; empty where their number is given.
@@ -113,6 +127,14 @@ class Study:
         scenario = self.base.scenario.model_copy(update={"runs": runs})
         return replace(self, runs=runs, base=replace(self.base, scenario=scenario))
 
+    def write_source(self, folder: Path) -> None:
+        """Write the scenario and its small input files into the folder, so that resuming reads nothing outside it."""
+        writer = YAML(typ="safe", pure=True)
+        writer.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
+        with (folder / SOURCE).open("w", encoding="utf-8") as file:
+            writer.dump(read_extended(self.path)[0].data, file)
+        copy_inputs(self.inputs, folder)
+
     def write_plan(self, folder: Path) -> None:
         """Write the plan into the folder."""
         write_json(
@@ -128,6 +150,7 @@ class Study:
                 "runs": self.runs,
                 "runs_of_each": self.run_count,
                 "data": [str(path) for path in self.data],
+                "inputs": list(self.input_names),
                 "baseline": self.baseline,
                 "points": [
                     {"axes": dict(point.values), "run_hash": known}
@@ -171,29 +194,45 @@ def study_of(
         base,
         tuple(points),
         hashes=tuple(one.run_hash for one in loaded),
-        policies=tuple({part.reference: part for one in loaded for part in one.policies}.values()),
+        policies=tuple({part.reference: part for one in (base, *loaded) for part in one.policies}.values()),
+        inputs={name: file for variant in (base, *loaded) for name, file in variant.portable_inputs.items()},
+        input_names=tuple(sorted({name for variant in (base, *loaded) for name in variant.inputs})),
+        origin=path,
         baseline=_position(points, baseline),
     )
 
 
+@replaying()
 def planned(folder: Path) -> Study:
-    """The study whose plan is in a folder. Raises EnvironmentRefusal when its scenario has changed."""
+    """The study whose plan is in a folder, loaded from the copy of its scenario there.
+
+    The original file, which the plan names, is used instead only at ``Trust.ALL``. Raises EnvironmentRefusal when the
+    scenario has changed, and ScenarioProblems when it needs ``--trust``.
+    """
     plan = read_plan(folder)
     axes = {key: tuple(values) for key, values in plan["axes"].items()}
-    path = Path(plan["scenario_file"])
-    if not path.is_file():
+    origin, path = Path(plan["scenario_file"]), folder.absolute() / SOURCE
+    recorded = [origin.parent, *map(Path, plan["data"])]
+    if trust_level() is Trust.ALL and origin.is_file():
+        path, data = origin, tuple(recorded[1:])
+    elif path.is_file() and is_within(path, folder):
+        data = input_dirs(path.parent, recorded)
+        # List everything that needs trust at once; study_of stops at the first point with a problem.
+        points = [plan["overrides"], *([*plan["overrides"], *point.overrides] for point in points_of(axes))]
+        load_stored(path, points, plan["seed"], recorded, plan.get("inputs", ()))
+    elif origin.is_file():
+        raise EnvironmentRefusal(f"{folder} has no {SOURCE}, and {origin} is outside the folder: {NEEDS_TRUST}")
+    else:
         raise EnvironmentRefusal(
-            f"{folder}: its scenario file {path} is missing: restore it, or start again with feitian {plan['kind']}"
+            f"{folder}: its scenario file {origin} is missing: restore it, or start again with feitian {plan['kind']}"
         )
-    study = study_of(
-        plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], [Path(one) for one in plan["data"]]
-    )
+    study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data)
     if [one["run_hash"] for one in plan["points"]] != list(study.hashes):
         raise EnvironmentRefusal(
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"
         )
-    return replace(study, baseline=plan["baseline"])
+    return replace(study, baseline=plan["baseline"], origin=origin)
 
 
 def read_plan(folder: Path) -> dict[str, Any]:

@@ -34,6 +34,7 @@ from feitian_sim.kernel import SECOND, EnvironmentRefusal
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
+from feitian_sim.trust import replaying
 
 #: Draws the figures of a sweep's folder into it; returns the files written. Passed in from the layer above.
 Render = Callable[[Path], list[Path]]
@@ -166,15 +167,20 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
         return complete(study, folder, outcomes, began, options.render)
 
 
+@replaying()
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
     """Carry out the missing runs of the sweep in, or beside, ``directory``.
 
-    Raises EnvironmentRefusal when there is none, or when its scenario has changed.
+    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its
+    scenario names code or outside files, unless the level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
     began = Began.now()
     with building(root, name, take_up=True, keeping=True) as folder:
+        if present != folder.path and study.path.parent == present:
+            # The folder has moved, and the copy of the scenario with it.
+            study = planned(folder.path)
         outcomes = carried_out(study, folder, options, began, listener)
         return complete(study, folder, outcomes, began, options.render)
 
@@ -212,6 +218,8 @@ def study_folder(output: Path, study: Study) -> Iterator[Building]:
     """The folder of a new study, with its plan."""
     with building(output, study.folder_name, keeping=True) as folder:
         with refusing(folder.final):
+            copy_own_classes(study.policies, folder.path)
+            study.write_source(folder.path)
             study.write_plan(folder.path)
         yield folder
 
@@ -316,7 +324,6 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
     with refusing(folder.final):
         (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
         summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
-        copy_own_classes(study.policies, folder.path)
         summary = _summary(study, found, units)
         if render is None:
             keep_drawings(folder, summary)
@@ -328,8 +335,8 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
             "name": base.scenario.name,
             "config_hash": base.config_hash,
             "inputs": dict(base.inputs),
-            "scenario_file": str(base.path),
-            "base_dir": str(base.base_dir.absolute()),
+            "scenario_file": str(study.origin),
+            "base_dir": str(study.origin.parent),
             "data_dirs": [str(path) for path in base.data_dirs if path.is_dir()],
             "seed": base.scenario.seed,
             "runs": base.scenario.runs,

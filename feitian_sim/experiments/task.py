@@ -6,7 +6,7 @@ same as the parent would. The result of a run is read back from its folder.
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import lru_cache
 from pathlib import Path
 
@@ -17,6 +17,7 @@ from feitian_sim.experiments.same_code import source_hash
 from feitian_sim.experiments.single_run import run_once
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
 from feitian_sim.scenario import Loaded, load
+from feitian_sim.trust import Trust, trust_level, trusting
 
 #: Result of a run: its record, or the reason why it failed.
 Outcome = RunRecord | str
@@ -37,6 +38,8 @@ class Task:
     run_hash: str
     run: int
     folder: Path
+    #: The trust level of the process that created the task; it applies in the worker, too.
+    trust: Trust = field(default_factory=trust_level)
 
     @property
     def run_folder(self) -> Path:
@@ -47,8 +50,9 @@ class Task:
 def tried(task: Task) -> Outcome:
     """Carry out one run and write its results; returns the reason when it fails."""
     try:
-        loaded = _loaded(task.path, task.overrides, task.seed, task.runs, task.data, task.run_hash)
-        done = run_once(loaded, task.run, ProgressReporter(None, 1, loaded.scenario.duration / SECOND))
+        with trusting(task.trust):
+            loaded = _loaded(task.path, task.overrides, task.seed, task.runs, task.data, task.run_hash)
+            done = run_once(loaded, task.run, ProgressReporter(None, 1, loaded.scenario.duration / SECOND))
         write_run(task.folder, task.run, done)
     except ScenarioError as error:
         # The message names its place by itself, down to the line of a user-defined class.

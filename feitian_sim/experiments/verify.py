@@ -7,10 +7,12 @@ from pathlib import Path
 
 from feitian_sim.experiments.manifest import file_hash, versions
 from feitian_sim.experiments.progress import Listener, ProgressReporter
-from feitian_sim.experiments.repetition import loaded_again, made
+from feitian_sim.experiments.repetition import all_loaded_again, made
 from feitian_sim.experiments.results import Results
 from feitian_sim.experiments.single_run import run_once
+from feitian_sim.experiments.study import points_of
 from feitian_sim.kernel import SECOND
+from feitian_sim.trust import replaying
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,19 +45,25 @@ class Verification:
         return all(run.same for run in self.runs) and not self.changed_files
 
 
+@replaying()
 def verify(directory: str | Path, listener: Listener | None = None) -> Verification:
-    """Repeat all finished runs of a results folder in this process."""
+    """Repeat all finished runs of a results folder in this process.
+
+    Raises ScenarioProblems if its scenario names code or outside files, unless the level is ``Trust.ALL``.
+    """
     results = Results(directory)
     manifest = results.manifest
     compared: list[Compared] = []
     changed = dict.fromkeys(_changed(results))
+    points = [point.overrides for point in points_of(manifest.get("axes") or {})]
+    scenarios = dict(zip(points, all_loaded_again(results, points), strict=True))
     if (results.directory / "durability.json").is_file():
         from feitian_sim.experiments.durability.study import repeated_digest
 
         # One digest is over all figures of such a study.
         compared.append(Compared(0, results.digest, repeated_digest(results.directory, manifest)))
     for position, run in enumerate([] if compared else made(results)):
-        loaded = loaded_again(results, run.overrides)
+        loaded = scenarios[run.overrides]
         now, then = loaded.inputs, manifest.get("inputs", {})
         changed.update(dict.fromkeys(name for name, text in then.items() if now.get(name, text) != text))
         reporter = ProgressReporter(listener, len(results.digests), loaded.scenario.duration / SECOND)

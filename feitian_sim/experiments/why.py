@@ -23,7 +23,7 @@ from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError, Unfini
 from feitian_sim.kernel.cause_chain import CauseChains
 from feitian_sim.kernel.causes import OPERATION, ROOT, Causes, Step
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.extends import read_extended
+from feitian_sim.trust import replaying
 from feitian_sim.workloads.validation import load_names
 
 Asked = Literal["request", "job", "chunk", "fact"]
@@ -77,6 +77,7 @@ class Why:
         }
 
 
+@replaying()
 def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
     """Find the causes of one thing that happened in run number ``run`` of a results folder.
 
@@ -165,15 +166,10 @@ def _root(step: Step, results: Results, loaded: Loaded) -> str:
 
 
 def _line_of(fault: str, results: Results, loaded: Loaded) -> str:
-    """Where a fault stands: in the file that was run, if it is still there, else in the resolved scenario."""
+    """The file and line of a fault: as the manifest recorded them, else in the resolved scenario."""
     for position, one in enumerate(loaded.scenario.faults):
         if fault in (one.name, f"f{position}-{one.kind}"):
-            named = results.manifest["scenario_file"]
-            file = Path(results.manifest["base_dir"]) / Path(named).name
-            for path, shown in ((file, named), (loaded.path, str(loaded.path))):
-                if path.is_file():
-                    source, _ = read_extended(path, shown)
-                    place = source.values.get(("faults", position))
-                    if place is not None and source.data["faults"][position].get("kind") == one.kind:
-                        return f" ({place.file}:{place.line})"
+            for lines in (results.manifest.get("fault_lines", ()), loaded.fault_lines):
+                if position < len(lines) and lines[position]:
+                    return f" ({lines[position]})"
     return ""

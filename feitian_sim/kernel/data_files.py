@@ -1,7 +1,7 @@
 """Data files: finds and opens the files that a scenario names.
 
 The folder of the scenario is searched first, then the folders in the caller's list. The command passes ``--data DIR``,
-``$FEITIAN_DATA`` and ``../shared/data``, in this order.
+``$FEITIAN_DATA`` and ``../shared/data``, in this order. At ``Trust.NONE`` no file outside these folders is found.
 """
 
 from __future__ import annotations
@@ -12,25 +12,57 @@ from collections.abc import Iterable, Sequence
 from difflib import get_close_matches
 from pathlib import Path
 
-from feitian_sim.kernel.errors import MissingDataError, ScenarioError
+from feitian_sim.kernel.errors import MissingDataError, ScenarioError, UntrustedError
+from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 
 #: UTF-8. Spreadsheets write a byte order mark before the first column's name; this encoding drops it.
 _ENCODING = "utf-8-sig"
+#: The subfolder of a results folder with copies of the scenario's small input files.
+INPUTS = "inputs"
 
 
 def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], what_it_is: str = "") -> Path:
-    """The path of a data file. Raises MissingDataError, which says where the file was searched and what it is."""
+    """The path of a data file. Raises MissingDataError, which says where the file was searched and what it is.
+
+    At ``Trust.NONE``, raises UntrustedError for a name or a symbolic link that leads out of the folders.
+    """
     folders = [*([base_dir] if base_dir is not None else []), *data_dirs]
+    is_confined, escapes = trust_level() is Trust.NONE, False
     for folder in folders:
         path = folder / name
-        if path.is_file():
+        if is_confined and not _is_inside(name, folder, base_dir):
+            escapes = True
+        elif path.is_file():
             return path
+    if escapes:
+        raise UntrustedError(f"{name} is outside the results folder and the data folders: {NEEDS_TRUST}")
     looked = ", ".join(str(folder) for folder in folders) or "nowhere: no folder was given"
     about = f". {what_it_is}" if what_it_is else ""
+    option = "" if is_confined else "--data DIR or "
     raise MissingDataError(
         f"data file {name} was not found (looked in {looked}){about}. "
-        "Say where it is with --data DIR or the environment variable FEITIAN_DATA"
+        f"Say where it is with {option}the environment variable FEITIAN_DATA"
     )
+
+
+def is_plain_name(name: str) -> bool:
+    """Whether a file name is relative and has no ``..``."""
+    return not Path(name).is_absolute() and ".." not in Path(name).parts
+
+
+def is_within(path: Path, folder: Path) -> bool:
+    """Whether a path is in a folder after all symbolic links are followed. False for an invalid path."""
+    try:
+        return path.resolve().is_relative_to(folder.resolve())
+    except (OSError, RuntimeError, ValueError):
+        return False
+
+
+def _is_inside(name: str, folder: Path, base_dir: Path | None) -> bool:
+    if base_dir is not None and folder in (base_dir, base_dir / INPUTS):
+        return is_within(folder / name, base_dir)
+    # A data folder is the user's own, and so are the links in it.
+    return is_plain_name(name) or is_within(folder / name, folder)
 
 
 def open_text(path: Path) -> io.TextIOWrapper:

@@ -20,6 +20,10 @@ class MissingDataError(ScenarioError):
     """A data file that the scenario names is in none of the folders that were searched."""
 
 
+class UntrustedError(ScenarioError):
+    """The scenario names a file that may only be read with ``--trust``."""
+
+
 class EnvironmentRefusal(FeitianError):
     """The environment prevents the work: a folder that cannot be written, a full disk, a folder in use."""
 

@@ -9,7 +9,10 @@ from typing import Any
 
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.plugins import OwnClass, instance_of, is_reference, load_class
-from feitian_sim.scenario.problems import KeyPath, Position, Problem, ScenarioProblems, dotted
+from feitian_sim.scenario.problems import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
+
+#: The sections whose values are set over the scenario to make its variants.
+_VARIANTS = (("sweep",), ("check", "knobs"), ("validation",))
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,12 +74,35 @@ def find(draft: Draft, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[Ow
         try:
             own = load_class(one.reference, base_dir, position)
             part = OwnPart(dotted(one.path), own, one.options, position)
-            _check_methods(part, one)
-            part.create()
+            if own.is_imported:
+                _check_methods(part, one)
+                part.create()
             parts.append(part)
         except ScenarioProblems as error:
             problems += error.problems
     return tuple(parts), problems
+
+
+def unchecked(draft: Draft, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
+    """The classes that were not imported, and so not checked: for lack of trust, or because only a variant names them."""
+    notes = [
+        Problem(part.position, f"{part.reference} was not checked: that executes its file, which needs --trust", part.key)
+        for part in parts
+        if not part.own.is_imported
+    ]
+    for section in _VARIANTS:
+        for path, reference in _references(_at(draft.source.data, section), section):
+            message = f"{reference} was not checked: it is imported when its variant is run"
+            notes.append(draft.problem(path, message))
+    return in_order(notes)
+
+
+def _references(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
+    if isinstance(data, dict | list):
+        for key, value in data.items() if isinstance(data, dict) else enumerate(data):
+            yield from _references(value, (*path, key))
+    elif is_reference(data):
+        yield path, data
 
 
 def _check_methods(part: OwnPart, named: Named) -> None:

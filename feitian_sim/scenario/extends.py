@@ -11,10 +11,12 @@ import os
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.kernel.data_files import is_within
 from feitian_sim.kernel.value_errors import describe
 from feitian_sim.scenario.problems import KeyPath, Problem, ScenarioProblems
 from feitian_sim.scenario.source import read
 from feitian_sim.scenario.yaml_nodes import Source
+from feitian_sim.trust import NEEDS_TRUST, Trust, trust_level
 
 KEY = "extends"
 
@@ -39,6 +41,8 @@ def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list
         raise ScenarioProblems([*problems, Problem(place, message, KEY)])
     chain = (*chain, path.resolve())
     target = path.parent / name
+    if trust_level() is Trust.NONE and not is_within(target, path.parent):
+        raise ScenarioProblems([*problems, Problem(place, f"{name} is outside the results folder: {NEEDS_TRUST}", KEY)])
     if target.resolve() in chain:
         message = f"{name} extends itself, through {' -> '.join(file.name for file in chain)}"
         raise ScenarioProblems([*problems, Problem(place, message, KEY)])

@@ -6,7 +6,6 @@ Files that a user's class opens by itself are not included.
 
 from __future__ import annotations
 
-import ast
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from hashlib import sha256
@@ -18,6 +17,8 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.plugins import imported_beside
+from feitian_sim.workloads.packing_config import PackingLoad
 
 _READ_AT_ONCE_BYTES = 1 << 20
 
@@ -32,7 +33,7 @@ def input_hashes(
         found[name] = part.own.source_hash
         for path in imported_beside(part.file):
             found[f"{name} imports {path.relative_to(part.file.parent).as_posix()}"] = _hash(path)
-    for name in _data_files(scenario):
+    for name in data_file_names(scenario):
         try:
             found[name] = _hash(find_data_file(name, base_dir, data_dirs))
         except ScenarioError:
@@ -40,8 +41,9 @@ def input_hashes(
     return dict(sorted(found.items()))
 
 
-def _data_files(scenario: Scenario) -> Iterator[str]:
-    """The files that any key ``file`` names, and those of published failure traces, which are known by their format."""
+def data_file_names(scenario: Scenario) -> Iterator[str]:
+    """The files that any key ``file`` names, lists of hosts, and published failure traces, known by their format."""
+    yield from (load.hosts for load in scenario.load if isinstance(load, PackingLoad) and load.hosts is not None)
     yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
@@ -58,31 +60,6 @@ def _files_in(said: Any) -> Iterator[str]:
     elif isinstance(said, list):
         for value in said:
             yield from _files_in(value)
-
-
-def imported_beside(file: Path) -> list[Path]:
-    """The files in the folder of ``file``, and below it, that it imports, and that those import."""
-    folder, found, todo = file.parent, {file}, [file]
-    while todo:
-        for name in _imported(todo.pop()):
-            module = folder / f"{name}.py"
-            files = {*([module] if module.is_file() else []), *(folder / name).rglob("*.py")}
-            todo += sorted(files - found)
-            found |= files
-    return sorted(found - {file})
-
-
-def _imported(file: Path) -> Iterator[str]:
-    """The top-level names of the modules that a file imports; none for a file that is not Python."""
-    try:
-        tree = ast.parse(file.read_bytes())
-    except (SyntaxError, ValueError):
-        return
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Import):
-            yield from (alias.name.partition(".")[0] for alias in node.names)
-        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            yield node.module.partition(".")[0]
 
 
 def _hash(path: Path) -> str:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from pathlib import Path
@@ -11,6 +12,8 @@ from typing import Any
 
 from feitian_sim.hardware.machine_list import install_listed
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import find_data_file, is_plain_name
+from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
@@ -19,22 +22,25 @@ from feitian_sim.scenario.custom_load_code import named_by_loads
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
 from feitian_sim.scenario.extends import read_extended
-from feitian_sim.scenario.inputs import input_hashes
+from feitian_sim.scenario.inputs import data_file_names, input_hashes
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.overrides import apply, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
-from feitian_sim.scenario.problems import Problem, ScenarioProblems, in_order
+from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, in_order
 from feitian_sim.scenario.schema_walk import default_at
 from feitian_sim.scenario.source import parse
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid
 from feitian_sim.scenario.yaml_nodes import Source
+from feitian_sim.trust import Trust, trust_level
 
 #: Where published traces lie beside a checkout.
 _SHARED_DATA = Path("..") / "shared" / "data"
 #: Keys that are often set on the command line. The names of results show them.
 _LABELS = ("seed", "runs", "twin")
+#: The largest input file that is copied into a results folder.
+_MAX_PORTABLE_BYTES = 16 << 20
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,10 +55,14 @@ class Loaded:
     #: Where external traces are looked for, in this order.
     data_dirs: tuple[Path, ...] = ()
     warnings: tuple[Problem, ...] = ()
+    #: The classes that it names and that were not imported, each with the reason.
+    unchecked: tuple[Problem, ...] = ()
     #: The user's own classes that it names.
     policies: tuple[OwnPart, ...] = ()
     #: The plain data after ``extends`` and ``--set``, as written.
     data: Mapping[str, Any] = field(default_factory=dict)
+    #: ``file:line`` of each fault; empty for one that is not written in a file.
+    fault_lines: tuple[str, ...] = ()
     #: The ``key=value`` that were set over the file.
     overrides: tuple[str, ...] = ()
     #: The values in the file of the keys that label results.
@@ -66,6 +76,22 @@ class Loaded:
         if self.inputs_then is not None:
             return self.inputs_then
         return input_hashes(self.scenario, self.policies, self.base_dir, self.data_dirs)
+
+    @property
+    def portable_inputs(self) -> dict[str, Path]:
+        """The data files to copy into a results folder, by name, so that it can be replayed without ``--trust``.
+
+        Left out are the files in the standard data folders, large files, and names that are absolute or have ``..``.
+        """
+        standard = {folder.absolute() for folder in data_dirs(())}
+        found = {}
+        for name in filter(is_plain_name, data_file_names(self.scenario)):
+            with suppress(ScenarioError):
+                path = find_data_file(name, self.base_dir, self.data_dirs)
+                is_shared = any(path.absolute() == folder / name for folder in standard)
+                if not is_shared and path.stat().st_size <= _MAX_PORTABLE_BYTES:
+                    found[name] = path
+        return found
 
     @property
     def config_hash(self) -> str:
@@ -116,6 +142,8 @@ def load(
 
     ``subsystems`` is the table from which the scenario's keys, roles, metrics and kinds of load come, and by which its
     platform is built. Raises ScenarioProblems (a ScenarioError) with everything that is wrong.
+
+    Executes the code that the scenario names, unless the caller has lowered the level of :mod:`feitian_sim.trust`.
     """
     file, model = Path(path), scenario_model(tuple(subsystems))
     source, problems = read_extended(file, str(path))
@@ -183,25 +211,44 @@ def _checked(
     unread = {problem.position for problem in problems}
     problems = problems + [problem for problem in found if problem.position not in unread]
     own: tuple[OwnPart, ...] = ()
+    unchecked: tuple[Problem, ...] = ()
     if draft is not None:
         for check in CHECKS:
             problems += check(draft)
         named = [*own_parts.named_by_parts(draft), *named_by_loads(draft, base_dir, folders)]
         own, wrong = own_parts.find(draft, base_dir, named)
-        problems += wrong
+        problems += [*wrong, *_forbidden_files(draft, base_dir, folders)]
+        unchecked = own_parts.unchecked(draft, own)
         if not problems:
             problems += axes_are_valid(draft)
     if problems or draft is None:
-        raise ScenarioProblems(problems)
+        raise ScenarioProblems(problems, unchecked)
     return Loaded(
         scenario=draft.scenario,
         path=path,
         base_dir=base_dir,
         data_dirs=folders,
         warnings=_warnings(draft, base_dir, folders),
+        unchecked=unchecked,
         policies=own,
         data=source.data,
+        fault_lines=tuple(_line(source.values.get(("faults", index))) for index in range(len(draft.scenario.faults))),
     )
+
+
+def _line(position: Position | None) -> str:
+    return f"{position.file}:{position.line}" if position is not None and position.line else ""
+
+
+def _forbidden_files(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
+    """At ``Trust.NONE``, all the files that the run would be refused, so that they are listed together and early."""
+    for name in data_file_names(draft.scenario) if trust_level() is Trust.NONE else ():
+        try:
+            find_data_file(name, base_dir, folders)
+        except UntrustedError as error:
+            yield Problem(Position(draft.source.values[()].file), str(error))
+        except ScenarioError:
+            continue
 
 
 def _with_listed_machines(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> tuple[Draft, list[Problem]]:

@@ -3,26 +3,29 @@
 The file is compiled and run as a module of its own; neither ``sys.modules`` nor ``sys.path`` remembers it, no
 bytecode is written next to it, so that two scenarios with files of the same name do not meet. What goes wrong in
 it, at loading or later inside the simulation, is the user's to mend: a ScenarioError with file, line and remedy.
+
+:func:`load_class` is the only place where a scenario's code is executed, and it enforces :mod:`feitian_sim.trust`.
 """
 
 from __future__ import annotations
 
+import ast
 import re
 import sys
 import traceback
-from ast import ClassDef, parse, walk
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, fields, is_dataclass
 from hashlib import sha256
 from pathlib import Path
-from types import ModuleType
+from types import CodeType, ModuleType
 from typing import Any
 
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from feitian_sim.kernel import InvariantError, ScenarioError
 from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, nearest, suggestion
+from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")
 
@@ -42,6 +45,8 @@ class OwnClass:
     module: ModuleType
     #: SHA-256 of the file, so that a changed policy gives another configuration hash.
     source_hash: str
+    #: False at ``Trust.READ``: the file was only parsed, and ``made`` and ``module`` are placeholders.
+    is_imported: bool = True
 
     @property
     def place(self) -> tuple[str, int]:
@@ -49,19 +54,28 @@ class OwnClass:
         return str(self.file), getattr(self.made, "__firstlineno__", 0) or self._first_line()
 
     def _first_line(self) -> int:
-        tree = parse(self.file.read_text(encoding="utf-8"))
+        tree = ast.parse(self.file.read_text(encoding="utf-8"))
         name = self.made.__name__
-        return next((node.lineno for node in walk(tree) if isinstance(node, ClassDef) and node.name == name), 1)
+        return next((node.lineno for node in ast.walk(tree) if isinstance(node, ast.ClassDef) and node.name == name), 1)
 
 
 def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
-    """The class that ``reference`` names, looked for in ``base_dir``. Raises ScenarioProblems."""
+    """The class that ``reference`` names, looked for in ``base_dir``; a placeholder at ``Trust.READ``.
+
+    Raises ScenarioProblems for a mistake in the file, and for any reference at ``Trust.NONE``.
+    """
     match = _REFERENCE.match(reference)
     if match is None:
         raise _refused(position, f"{reference!r} is not file.py:Class")
     file = base_dir / match["file"]
+    if trust_level() is Trust.NONE:
+        raise _refused(position, f"{reference} is Python code, which this command would execute: {NEEDS_TRUST}")
     text = _source_text(file, match["file"], position)
-    module = _run(file, text, position)
+    code, source_hash = _compiled(file, text), sha256(text.encode()).hexdigest()
+    if trust_level() is Trust.READ:
+        return OwnClass(reference, file, object, ModuleType(file.stem), source_hash, is_imported=False)
+    announce(_with_imports(file))
+    module = _run(file, code, position)
     made = vars(module).get(match["name"])
     if not isinstance(made, type):
         classes = sorted(
@@ -73,11 +87,13 @@ def load_class(reference: str, base_dir: Path, position: Position) -> OwnClass:
         hint = f"; did you mean {match['file']}:{near}?" if near else ""
         found = f" (classes in it: {', '.join(classes)})" if classes else " (there is no class in it)"
         raise _refused(position, f"{match['file']} has no class {match['name']!r}{hint}{found}")
-    return OwnClass(reference, file, made, module, sha256(text.encode()).hexdigest())
+    return OwnClass(reference, file, made, module, source_hash)
 
 
 def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> Any:
     """An object of the user's class made with ``options`` as its fields. Raises ScenarioProblems."""
+    if not own.is_imported:
+        raise _refused(position, f"{own.reference} was not imported: {NEEDS_TRUST}")
     unknown = sorted(set(options) - set(fields_of(own.made) or options))
     if unknown:
         hint = suggestion(unknown[0], fields_of(own.made))
@@ -126,6 +142,36 @@ def blaming(classes: tuple[OwnClass, ...]) -> Iterator[None]:
         raise theirs from error
 
 
+def imported_beside(file: Path) -> list[Path]:
+    """The files in the folder of ``file``, and below it, that it imports, and that those import."""
+    folder, found, todo = file.parent, {file}, [file]
+    while todo:
+        for name in _imported(todo.pop()):
+            module = folder / f"{name}.py"
+            files = {*([module] if module.is_file() else []), *(folder / name).rglob("*.py")}
+            todo += sorted(files - found)
+            found |= files
+    return sorted(found - {file})
+
+
+def _imported(file: Path) -> Iterator[str]:
+    """The top-level names of the modules that a file imports; none for a file that is not Python."""
+    try:
+        tree = ast.parse(file.read_bytes())
+    except (SyntaxError, ValueError):
+        return
+    for node in ast.walk(tree):
+        if isinstance(node, ast.Import):
+            yield from (alias.name.partition(".")[0] for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
+            yield node.module.partition(".")[0]
+
+
+def _with_imports(file: Path) -> Iterator[Path]:
+    yield file
+    yield from imported_beside(file)
+
+
 def _source_text(file: Path, name: str, position: Position) -> str:
     try:
         return file.read_text(encoding="utf-8")
@@ -140,7 +186,21 @@ def _source_text(file: Path, name: str, position: Position) -> str:
         raise _refused(position, f"{name} cannot be read: {getattr(error, 'strerror', error)}") from None
 
 
-def _run(file: Path, text: str, position: Position) -> ModuleType:
+def _compiled(file: Path, text: str) -> CodeType:
+    try:
+        return compile(text, str(file), "exec", dont_inherit=True)
+    except SyntaxError as error:
+        raise _not_python(file, error) from None
+    except (ValueError, RecursionError, MemoryError) as error:
+        raise _refused(Position(str(file)), f"not Python: {_words(error)}") from None
+
+
+def _not_python(file: Path, error: SyntaxError) -> ScenarioProblems:
+    place = Position(error.filename or str(file), error.lineno or 1, error.offset or 1)
+    return _refused(place, f"not Python: {error.msg}")
+
+
+def _run(file: Path, code: CodeType, position: Position) -> ModuleType:
     module = ModuleType(f"feitian_user_{file.stem}")
     module.__file__ = str(file)
     loading = sys.modules.get(module.__name__)
@@ -148,12 +208,10 @@ def _run(file: Path, text: str, position: Position) -> ModuleType:
         remedy = 'put what it runs below `if __name__ == "__main__":`'
         raise _refused(position, f"{file.name} runs a scenario that names {file.name} itself: {remedy}")
     try:
-        code = compile(text, str(file), "exec", dont_inherit=True)
         with _visible(module, file.parent):
             exec(code, module.__dict__)
     except SyntaxError as error:
-        place = Position(error.filename or str(file), error.lineno or 1, error.offset or 1)
-        raise _refused(place, f"not Python: {error.msg}") from None
+        raise _not_python(file, error) from None
     except KeyboardInterrupt:
         raise
     except BaseException as error:

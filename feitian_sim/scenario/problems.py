@@ -45,9 +45,10 @@ class Problem:
 
 
 class ScenarioProblems(ScenarioError):
-    """Everything that is wrong with one scenario, in order of position."""
+    """Everything that is wrong with one scenario, in order of position. ``unchecked``: as ``Loaded.unchecked``."""
 
-    def __init__(self, problems: Iterable[Problem]) -> None:
+    def __init__(self, problems: Iterable[Problem], unchecked: tuple[Problem, ...] = ()) -> None:
+        self.unchecked = unchecked
         self.problems: tuple[Problem, ...] = in_order(problems)
         super().__init__("\n".join(str(problem) for problem in self.problems))
 

@@ -15,6 +15,7 @@ from feitian_sim.experiments.sweep import SweepOptions, sweep
 from feitian_sim.experiments.verify import verify
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.scenario import load
+from feitian_sim.trust import Trust, trusting
 
 LOST_MACHINE = """\
 name: seeds-apart
@@ -127,13 +128,15 @@ def test_sweeps_of_other_seeds_or_policies_stand_apart(placed: Path, tmp_path: P
     (tmp_path / "beside.py").write_text("WIDTH = 2\n")
     assert swept(1) != first
     assert len(list(out.iterdir())) == 3
-    assert verify(first).ok
+    with trusting(Trust.ALL):
+        assert verify(first).ok
 
 
 def test_a_result_is_verified_with_what_its_policy_imported(placed: Path, tmp_path: Path) -> None:
     done = feitian_sim.run(placed, output=tmp_path / "results")
     (tmp_path / "beside.py").unlink()
-    assert verify(done.directory).ok
+    with trusting(Trust.ALL):
+        assert verify(done.directory).ok
 
 
 @pytest.mark.slow

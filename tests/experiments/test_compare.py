@@ -193,7 +193,7 @@ def test_a_policy_of_ones_own_takes_part(cell: Path, tmp_path: Path, capsys: pyt
     assert figures == ["burst-curves.svg", "latency.svg", "pareto.svg", "recovery-curves.svg"]
     assert invoke(["place", str(cell), vary]) == ExitCode.DONE
     assert "emptiest.py:Emptiest" in capsys.readouterr().out
-    assert invoke(["resume", str(page.parent), "-q", "--json", "--no-figures"]) == ExitCode.DONE
+    assert invoke(["resume", str(page.parent), "--trust", "-q", "--json", "--no-figures"]) == ExitCode.DONE
     assert json.loads(capsys.readouterr().out)["baseline"] == "rack-spread"
 
 

@@ -20,8 +20,10 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.executors import DaskEngine, LocalEngine, engine_of
 from feitian_sim.experiments.run_folder import finished_runs
 from feitian_sim.experiments.status import status_of
+from feitian_sim.experiments.study import SOURCE
 from feitian_sim.experiments.sweep import SweepOptions, resume, sweep
 from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.trust import Trust, trusting
 
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
 SETTINGS = [f"--set={key}={','.join(values)}" for key, values in AXES.items()]
@@ -139,7 +141,7 @@ def test_a_run_that_kills_its_process_twice_is_set_aside(tmp_path: Path):
     assert status_of(swept.directory).state == "incomplete"
     # Once the file is mended the rest can be had.
     (tmp_path / "poison.py").write_text(POISON.replace("os.kill(os.getpid(), signal.SIGKILL)", "raise ValueError('x')"))
-    with pytest.raises(EnvironmentRefusal, match="has changed since"):
+    with trusting(Trust.ALL), pytest.raises(EnvironmentRefusal, match="has changed since"):
         resume(swept.directory, SweepOptions())
 
 
@@ -185,6 +187,8 @@ def test_a_pattern_finds_what_was_stopped(queue: Path, tmp_path: Path, capsys: p
 def test_only_what_belongs_together_is_taken_up(queue: Path, tmp_path: Path):
     swept = sweep(queue, options(tmp_path / "out"))
     queue.write_text(queue.read_text().replace("machines_per_rack: 2", "machines_per_rack: 3"), encoding="utf-8")
+    assert resume(swept.directory, SweepOptions()).digest == swept.digest
+    (swept.directory / SOURCE).write_text(queue.read_text(), encoding="utf-8")
     with pytest.raises(EnvironmentRefusal, match="has changed since"):
         resume(swept.directory, SweepOptions())
     with pytest.raises(EnvironmentRefusal, match="no such results folder"):

@@ -18,8 +18,10 @@ from typing import Any
 from feitian_sim.experiments import manifest
 from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
+from feitian_sim.experiments.repetition import recorded_dirs
 from feitian_sim.experiments.run import copy_own_classes
 from feitian_sim.experiments.store import building, refusing
+from feitian_sim.experiments.stored_scenario import copy_inputs, input_dirs
 from feitian_sim.experiments.study import Axes, Point, axes_of, points_of
 from feitian_sim.experiments.summary import write_json
 from feitian_sim.kernel import ScenarioError, SimulatedError
@@ -27,6 +29,7 @@ from feitian_sim.pangu.durability.estimates import Amount
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
+from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
 #: Default number of simulated runs: the fewest that give traffic and repair times a useful interval.
@@ -185,6 +188,8 @@ def study(
         with refusing(folder.final):
             (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
             copy_own_classes(tuple(part for _, loaded in variants for part in loaded.policies), folder.path)
+            for _, loaded in variants:
+                copy_inputs(loaded.portable_inputs, folder.path)
             write_json(folder.path / DOCUMENT, document)
             _write_csv(folder.path / "summary.csv", document)
             if render is not None:
@@ -200,10 +205,11 @@ def study(
         return document, folder.commit()
 
 
+@replaying()
 def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
     """The digest of the study in a folder with this manifest, made again from its resolved scenario."""
     axes = {key: tuple(values) for key, values in about["axes"].items()}
-    options = Options(axes=axes, runs=about["runs"], data=tuple(map(Path, (about["base_dir"], *about["data_dirs"]))))
+    options = Options(axes=axes, runs=about["runs"], data=input_dirs(folder, recorded_dirs(about)))
     return str(assessed(folder / "scenario.resolved.yaml", options)["digest"])
 
 
