@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import INPUTS, find_data_file, is_plain_name
+from feitian_sim.kernel.data_files import INPUTS, copy_name, find_data_file, is_plain_name
 from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, load
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
@@ -16,7 +16,7 @@ from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 def copy_inputs(inputs: Mapping[str, Path], folder: Path) -> None:
     """Copy ``Loaded.portable_inputs`` into a new results folder."""
     for name, path in inputs.items():
-        target = folder / INPUTS / name
+        target = folder / INPUTS / copy_name(name)
         target.parent.mkdir(parents=True, exist_ok=True)
         shutil.copyfile(path, target)
 

@@ -29,8 +29,9 @@ def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], 
     folders = [*([base_dir] if base_dir is not None else []), *data_dirs]
     is_confined, escapes = trust_level() is Trust.NONE, False
     for folder in folders:
-        path = folder / name
-        if is_confined and not _is_inside(name, folder, base_dir):
+        name_there = copy_name(name) if base_dir is not None and folder == base_dir / INPUTS else name
+        path = folder / name_there
+        if is_confined and not _is_inside(name_there, folder, base_dir):
             escapes = True
         elif path.is_file():
             return path
@@ -43,6 +44,11 @@ def find_data_file(name: str, base_dir: Path | None, data_dirs: Sequence[Path], 
         f"data file {name} was not found (looked in {looked}){about}. "
         f"Say where it is with {option}the environment variable FEITIAN_DATA"
     )
+
+
+def copy_name(name: str) -> str:
+    """The name of the copy of an input file under ``INPUTS``: ``../a.csv`` is stored as ``_parent/a.csv``."""
+    return str(Path(*("_parent" if part == ".." else part for part in Path(name).parts)))
 
 
 def is_plain_name(name: str) -> bool:

@@ -19,6 +19,7 @@ from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.workloads.packing_config import PackingLoad
+from feitian_sim.workloads.traces.opendc import fragments_name
 
 _READ_AT_ONCE_BYTES = 1 << 20
 
@@ -42,8 +43,10 @@ def input_hashes(
 
 
 def data_file_names(scenario: Scenario) -> Iterator[str]:
-    """The files that any key ``file`` names, lists of hosts, and published failure traces, known by their format."""
-    yield from (load.hosts for load in scenario.load if isinstance(load, PackingLoad) and load.hosts is not None)
+    """The files that any key ``file`` names, lists of hosts, and the files that the format of a trace implies."""
+    for load in scenario.load:
+        if isinstance(load, PackingLoad) and load.hosts is not None:
+            yield load.hosts
     yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
@@ -57,6 +60,8 @@ def _files_in(said: Any) -> Iterator[str]:
             if key == "file":
                 yield from (name for name in (value if isinstance(value, list) else [value]) if isinstance(name, str))
             yield from _files_in(value)
+        if said.get("format") == "opendc" and isinstance(said.get("file"), str):
+            yield fragments_name(said["file"])
     elif isinstance(said, list):
         for value in said:
             yield from _files_in(value)

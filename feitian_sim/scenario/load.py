@@ -12,7 +12,7 @@ from typing import Any
 
 from feitian_sim.hardware.machine_list import install_listed
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file, is_plain_name
+from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
@@ -81,17 +81,17 @@ class Loaded:
     def portable_inputs(self) -> dict[str, Path]:
         """The data files to copy into a results folder, by name, so that it can be replayed without ``--trust``.
 
-        Left out are the files in the standard data folders, large files, and names that are absolute or have ``..``.
+        Left out are the files in the standard data folders and absolute names. Empty if any other file is too large: the
+        files of one trace must stay together.
         """
         standard = {folder.absolute() for folder in data_dirs(())}
         found = {}
-        for name in filter(is_plain_name, data_file_names(self.scenario)):
+        for name in data_file_names(self.scenario):
             with suppress(ScenarioError):
                 path = find_data_file(name, self.base_dir, self.data_dirs)
-                is_shared = any(path.absolute() == folder / name for folder in standard)
-                if not is_shared and path.stat().st_size <= _MAX_PORTABLE_BYTES:
+                if not Path(name).is_absolute() and all(path.absolute() != folder / name for folder in standard):
                     found[name] = path
-        return found
+        return found if all(path.stat().st_size <= _MAX_PORTABLE_BYTES for path in found.values()) else {}
 
     @property
     def config_hash(self) -> str:

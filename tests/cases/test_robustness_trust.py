@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import ast
 import json
+import re
 import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import click
+import pandas as pd
 import pytest
 
 import feitian_sim
@@ -22,6 +24,8 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.scenario import build, load
 from feitian_sim.trust import Trust, trusting
+from feitian_sim.workloads.traces.account import TraceAccount
+from feitian_sim.workloads.traces.opendc import read_opendc
 from tests.dayu.tiny_rollout import tiny_rollout
 
 CASE = Path(__file__).parent / "robustness" / "lint-runs-code.yaml"
@@ -52,7 +56,7 @@ SIMULATES = {
 READS_SCENARIO = {"lint", "show", "dayu plan", "dayu status"}
 REPLAYS = {
     "verify": "{run} -q",
-    "why": "{run} --fact fault.started:0 -q",
+    "why": "{run} --fact faults.started:0 -q",
     "diff": "{run} {other} -q",
     "resume": "{compare} -q --no-figures",
     "export perfetto": "{run} -q",
@@ -137,17 +141,17 @@ def test_every_command_is_classified():
     assert with_option == {"lint", "show", *REPLAYS}
 
 
+@pytest.mark.slow
 def test_only_known_modules_can_execute_code():
     """Of these, only scenario/plugins.py is given anything from a scenario."""
     dangerous = {"exec", "eval", "__import__", "import_module", "entry_points", "exec_module", "runpy", "pickle"}
     dangerous |= {"read_pickle", "allow_pickle", "marshal"}
     package = Path(feitian_sim.__file__).parent
+    mentioned = re.compile(rf"\b({'|'.join(dangerous)})\b")
     found = set()
     for file in package.rglob("*.py"):
         text = file.read_text(encoding="utf-8")
-        for node in (
-            ast.walk(ast.parse(text)) if any(f"{word}(" in text or word in text.split() for word in dangerous) else ()
-        ):
+        for node in ast.walk(ast.parse(text)) if mentioned.search(text) else ():
             if dangerous & {getattr(node, field, None) for field in ("id", "attr", "name", "module", "arg")}:
                 found.add(file.relative_to(package).as_posix())
     assert found <= {
@@ -245,7 +249,9 @@ def traced(tmp_path: Path) -> Path:
     return tmp_path / "own" / "traced.yaml"
 
 
-def test_ordinary_results_replay_anywhere_without_trust(traced: Path, tmp_path: Path):
+@pytest.mark.parametrize("name", ["flows.csv", "../own/flows.csv"])
+def test_ordinary_results_replay_anywhere_without_trust(name: str, traced: Path, tmp_path: Path):
+    traced.write_text(TRACED.replace("flows.csv", name))
     run = feitian_sim.run(traced, output=tmp_path).directory
     study = feitian_sim.compare(traced, {"cluster.machine.cores": [1, 2]}, runs=2, output=tmp_path).directory
     shutil.rmtree(traced.parent)
@@ -286,6 +292,21 @@ def test_a_plan_cannot_point_at_a_scenario_outside(traced: Path, tmp_path: Path,
     assert invoke(["resume", str(study), "-q", "--no-figures"]) == ExitCode.REFUSED
     assert f"{traced} is outside the folder: pass --trust" in capsys.readouterr().err
     assert invoke(["resume", str(study), "-q", "--no-figures", "--trust"]) == ExitCode.DONE
+
+
+def test_the_second_file_of_an_opendc_trace_is_an_input(traced: Path, tmp_path: Path):
+    """The reader derives its name. It is copied with the first, and a link in its place is not followed."""
+    tasks, fragments = traced.with_name("tasks.parquet"), traced.with_name("fragments.parquet")
+    columns = ("id", "submission_time", "duration", "cpu_count", "cpu_capacity", "mem_capacity", "cpu_usage")
+    for file in (tasks, tmp_path / "outside.parquet"):
+        pd.DataFrame({column: [1] for column in columns}).to_parquet(file)
+    fragments.symlink_to(tmp_path / "outside.parquet")
+    traced.write_text(
+        TRACED.replace("kind: flows, file: flows.csv", "kind: instance-packing, format: opendc, file: tasks.parquet")
+    )
+    assert set(load(traced).portable_inputs) == {tasks.name, fragments.name}
+    with trusting(Trust.NONE), pytest.raises(ScenarioError, match=r"fragments\.parquet is outside"):
+        next(read_opendc(tasks, TraceAccount()))
 
 
 def test_a_data_folder_needs_no_trust(traced: Path, tmp_path: Path):

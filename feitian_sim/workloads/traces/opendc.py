@@ -10,14 +10,20 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.kernel import KIB, MILLISECOND, ScenarioError
+from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.workloads.traces.account import TraceAccount
 from feitian_sim.workloads.traces.instance import InstanceRequest
+
+
+def fragments_name(tasks: str) -> str:
+    """The name of the file of fragments that belongs to a file of tasks."""
+    return str(Path(tasks).parent / Path(tasks).name.replace("tasks", "fragments"))
 
 
 def read_opendc(path: Path, account: TraceAccount) -> Iterator[InstanceRequest]:
     """Virtual machines in the order of the file of tasks. Raises ScenarioError when one of the two files is missing."""
     tasks = _columns(path, ("id", "submission_time", "duration", "cpu_count", "cpu_capacity", "mem_capacity"))
-    beside = path.with_name(path.name.replace("tasks", "fragments"))
+    beside = find_data_file(fragments_name(path.name), path.parent, (), "It is the second table of an OpenDC trace")
     ids, lasts_ms, used_mhz = _columns(beside, ("id", "duration", "cpu_usage"))
     fragments: dict[Any, list[tuple[int, float]]] = {}
     for name, duration_ms, mhz in zip(ids, lasts_ms, used_mhz, strict=True):
