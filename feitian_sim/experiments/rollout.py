@@ -12,9 +12,9 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any, Literal, Self
+from typing import Annotated, Any, Literal, Self
 
-from pydantic import BaseModel, ConfigDict, ValidationError, model_validator
+from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError, model_validator
 
 from feitian_sim.dayu.config import Answer, DayuConfig
 from feitian_sim.dayu.plan import Batch
@@ -33,6 +33,8 @@ from feitian_sim.scenario.resolved import resolved_data
 from feitian_sim.scenario.rollouts import planned
 
 _KEPT = "rollout.json"
+#: A setting that :func:`_with_order` writes. The folder may be foreign, and any other key could name code or files.
+_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.orders\[[0-9]+\]|duration|sample_every)=")]
 
 
 class Kept(BaseModel):
@@ -48,7 +50,7 @@ class Kept(BaseModel):
     ask: bool
     answers: tuple[Answer, ...] = ()
     #: The operator's orders after the end of the run, as settings of the scenario.
-    orders: tuple[str, ...] = ()
+    orders: tuple[_Order, ...] = ()
     rollouts: tuple[RolloutHistory, ...] = ()
     gate: OpenGate | None = None
     #: The folder of its results in this one, and the digest.
