@@ -39,7 +39,11 @@ def check_target(fault: Fault, cluster: ClusterConfig, roles: Mapping[str, Seque
 
     ``roles`` maps each role to the names of the machines that run it.
     """
-    where = places(cluster, roles)
+    return target_problems(fault, places(cluster, roles))
+
+
+def target_problems(fault: Fault, where: Places) -> list[str]:
+    """As :func:`check_target`, for callers that check many faults against one cluster."""
     # Operations have targets too, and no other problems.
     own = getattr(fault, "problems", None)
     problems: list[str] = own(where) if own is not None else []

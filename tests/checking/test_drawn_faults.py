@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import get_args
 
 import pytest
 
+from feitian_sim.experiments.check.failure_scenario import scenario_text
+from feitian_sim.experiments.check.run_trial import judge
 from feitian_sim.experiments.check.trial import Arena
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.scenario import load, load_text
+from feitian_sim.scenario import Loaded, load, load_text
+from feitian_sim.scenario.checks import targets_exist
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.source import parse
 
 _KINDS = {get_args(fault.model_fields["kind"].annotation)[0] for fault in get_args(get_args(FaultConfig)[0])}
 _CELL = """\
@@ -24,6 +30,16 @@ check:
   budget: BUDGET
 """
 _LOSSES = ("machine-loss", "disk-fail", "disk-wiped")
+_CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
+_ODD_CLUSTERS = {
+    "one-machine": "cluster: {racks: 1, machines_per_rack: 1}\nnuwa: {servers: 1}\ncheck: {}",
+    "no-disks": "cluster: {racks: 1, machines_per_rack: 2, machine: {disks: 0}}\ncheck: {}",
+    "some-disks": "cluster: {racks: 3, machines_per_rack: 2, machines: [{name: a, per_rack: 1}, "
+    "{name: b, per_rack: 1, machine: {disks: 0}}]}\npangu: {}\nfuxi: {}\ncheck: {}",
+    "short-phase": "cluster: {racks: 3, machines_per_rack: 1}\nnuwa: {servers: 3}\ncheck: {faults_until: 1us}",
+    "knob-shrinks-group": "cluster: {racks: 3, machines_per_rack: 1}\nnuwa: {servers: 3}\n"
+    "check: {knobs: {nuwa.servers: [1, 3]}}",
+}
 
 
 def _cell(budget: str, profile: str = "swarm") -> Arena:
@@ -84,3 +100,46 @@ def test_a_budget_that_leaves_no_majority_is_refused_with_one_that_does(budget: 
     assert said in str(caught.value)
     assert right in str(caught.value)
     _cell(f"{{{right}}}")
+
+
+def _assert_valid_draws(loaded: Loaded, seeds: range) -> None:
+    """The faults of these seeds parse, and pass the check of targets that a scenario file gets, under every profile."""
+    arena, source = Arena(loaded), parse("{}", "drawn")[0]
+    for arena.profile in PROFILES:
+        for seed in seeds:
+            scenario = arena.scenario(arena.trial(seed)).scenario
+            assert [problem.message for problem in targets_exist(Draft(scenario, source))] == [], (arena.profile, seed)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("number", "name"), list(enumerate(sorted(path.name for path in _CHECKS.glob("*.yaml")))))
+def test_the_draws_on_a_shipped_check_are_valid(number: int, name: str):
+    """Each check gets seeds of its own, since many have similar clusters."""
+    _assert_valid_draws(load(_CHECKS / name), range(4 * number, 4 * number + 4))
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", _ODD_CLUSTERS)
+def test_the_draws_on_an_odd_cluster_are_valid(name: str, tmp_path: Path):
+    (tmp_path / "odd.yaml").write_text(f"name: odd\nduration: 20s\n{_ODD_CLUSTERS[name]}")
+    loaded = load(tmp_path / "odd.yaml")
+    _assert_valid_draws(loaded, range(10))
+    arena = Arena(loaded, "amnesia")
+    load_text(scenario_text(arena.document(arena.trial(0), "kept", "")))
+
+
+def test_no_draw_is_dropped_where_the_cluster_has_everything(monkeypatch: pytest.MonkeyPatch):
+    """Dropping invalid draws must not hide a mistake in a family of faults."""
+    loaded = load_text(_CELL.replace("BUDGET", "{servers_down: 1, disks_lost: 1}"), overrides=["fuxi.masters=3"])
+    arenas = [Arena(loaded, profile) for profile in PROFILES]
+    validated = [arena.trial(seed) for arena in arenas for seed in range(12)]
+    monkeypatch.setattr("feitian_sim.experiments.check.trial._is_valid", lambda *_: True)
+    assert validated == [arena.trial(seed) for arena in arenas for seed in range(12)]
+
+
+@pytest.mark.slow
+def test_a_group_of_two_is_not_split_three_ways():
+    """This seed draws a bridge partition of the two FuxiMasters, which ended the run with an unhandled error."""
+    arena = Arena(load(_CHECKS / "fuxi.yaml"), "amnesia")
+    finding = judge(arena, arena.trial(900_000))
+    assert not finding.failed, finding.text

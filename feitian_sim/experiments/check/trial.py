@@ -13,16 +13,17 @@ from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
 
-from pydantic import BaseModel, TypeAdapter
+from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
 from feitian_sim.dayu.ports import MASTER_ROLE as DAYU_MASTER_ROLE
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.timeouts import fitted
-from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.cluster_names import Places, places
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.fault_sampler import FaultTargets
 from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
+from feitian_sim.faults.targets import target_problems
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.ports import MASTER_ROLE as FUXI_MASTER_ROLE
 from feitian_sim.kernel import ScenarioError
@@ -157,7 +158,11 @@ class Arena:
         return budget.model_copy(update=traded) if lost_instead else budget
 
     def trial(self, seed: int) -> Trial:
-        """Draw the trial of this seed."""
+        """Draw the trial of this seed.
+
+        A drawn fault that would be rejected in a scenario file is dropped, such as a three-way split of a group of two or
+        a disk fault on a machine without disks. All other draws stay the same.
+        """
 
         def stream(purpose: str) -> Stream:
             return Stream(stream_key(seed, 0, _STREAM, self.profile, purpose))
@@ -177,7 +182,10 @@ class Arena:
         )
         if self.profile == "none":
             outside, core = [], (*self.ground.servers, *self._clients)
-        knobs, loads = stream("knobs"), self._loads
+        choices, loads = stream("knobs"), self._loads
+        knobs = tuple((key, choices.choice(values)[0]) for key, values in self._knobs.items())
+        scenario = self._with_knobs(knobs)
+        where = places(scenario.cluster, roles(scenario))
         if self.check.sometimes:
             names = load_names(self.loaded.scenario.load)
             dice = {name: stream(f"load {name}") for name in self.check.sometimes}
@@ -189,9 +197,9 @@ class Arena:
         elision, margin_ns = stream("elide").uniform(), round(_MARGIN * self.ground.patience_ms) * 1_000_000
         return Trial(
             seed,
-            tuple(faults + outside),
+            tuple(line for line in faults + outside if _is_valid(line, where)),
             loads,
-            tuple((key, knobs.choice(values)[0]) for key, values in self._knobs.items()),
+            knobs,
             f"{until_ns // 1000}us",
             core,
             invariants=self._only,
@@ -203,12 +211,16 @@ class Arena:
 
     # Making
 
-    def scenario(self, trial: Trial) -> Loaded:
-        """The scenario of a trial, ready to run."""
+    def _with_knobs(self, knobs: tuple[tuple[str, Any], ...]) -> Scenario:
         scenario = self.loaded.scenario
-        for key, value in trial.knobs:
+        for key, value in knobs:
             parsed = next(known for text, known in self._knobs[key] if text == value)
             scenario = _with(scenario, key.split("."), parsed)
+        return scenario
+
+    def scenario(self, trial: Trial) -> Loaded:
+        """The scenario of a trial, ready to run."""
+        scenario = self._with_knobs(trial.knobs)
         check = self.check.model_copy(update={"ties": trial.ties, "budget": self._budget(trial.lost_instead)})
         if trial.after is not None:
             after_ns = int(trial.after.removesuffix("us")) * 1000
@@ -267,6 +279,15 @@ class Arena:
                 # Each stop for a sample is an event, and so it changes the drawn order of later events.
                 body["sample_every"] = format_duration(min(every_ns, _duration_ns(trial.duration)))
         return head | body
+
+
+def _is_valid(line: Mapping[str, Any], where: Places) -> bool:
+    """Whether a fault passes the validation of those in a scenario file."""
+    try:
+        (fault,) = _FAULTS.validate_python((line,))
+    except ValidationError:
+        return False
+    return not target_problems(fault, where)
 
 
 def _duration_ns(duration: str) -> int:
