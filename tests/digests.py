@@ -3,6 +3,9 @@
 ``python -m tests.digests [--check] [PREFIX...]`` runs the variants, rewrites ``tests/digests.txt`` and prints which
 digests changed. ``tests/test_scenarios.py`` compares every line of that file.
 
+The recorded digests come from the resolved text of each variant, and the tests run the source files. So the comparison
+also shows that resolving keeps the digest.
+
 By default a variant is one run of the scenario without warm-up, cut to 20 s, with its loads, its first fault and its
 first planned change moved forward so that they happen. Checks are short already and run unchanged. ``OVERRIDES`` has
 what a scenario needs beyond that.
@@ -18,7 +21,7 @@ from pathlib import Path
 from time import process_time
 
 from feitian_sim.kernel import SECOND, MissingDataError
-from feitian_sim.scenario import Scenario, build, load
+from feitian_sim.scenario import Loaded, Scenario, build, load, load_text
 
 SCENARIOS = Path(__file__).resolve().parents[1] / "scenarios"
 DIGEST_FILE = Path(__file__).with_name("digests.txt")
@@ -149,6 +152,11 @@ def short_variant(name: str) -> list[str]:
     return settings + OVERRIDES.get(name, "").split()
 
 
+def from_resolved(loaded: Loaded) -> Loaded:
+    """The scenario read again from its resolved text."""
+    return load_text(loaded.resolved_yaml(), loaded.base_dir)
+
+
 def _moved_forward(scenario: Scenario) -> list[str]:
     starts = [getattr(workload, "start", None) or 0 for workload in scenario.load]
     settings = [f"load[{index}].start={_LOAD_START_NS}ns" for index, ns in enumerate(starts) if ns > _LOAD_START_NS]
@@ -177,7 +185,7 @@ def recorded() -> dict[str, str]:
 def _run(name: str) -> tuple[str | None, float, list[str]]:
     """Run a short variant: its digest (None if it needs a trace that is absent), CPU seconds, and :func:`unreached`."""
     start_s = process_time()
-    loaded = load(path_of(name), short_variant(name))
+    loaded = from_resolved(load(path_of(name), short_variant(name)))
     try:
         result = build(loaded).run()
     except MissingDataError:

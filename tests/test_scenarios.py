@@ -9,10 +9,11 @@ import pytest
 
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
+from feitian_sim.cli.init import TEMPLATES
 from feitian_sim.cli.main import invoke
 from feitian_sim.kernel import MissingDataError
 from feitian_sim.scenario import load, scenario_schema
-from tests.digests import SCENARIOS, SLOW, path_of, recorded, shipped, short_variant, unreached
+from tests.digests import SCENARIOS, SLOW, from_resolved, path_of, recorded, shipped, short_variant, unreached
 from tests.metric_properties import check
 
 
@@ -22,13 +23,27 @@ def test_it_lints_clean(name: str, capsys: pytest.CaptureFixture[str]):
     assert "0 problems" in capsys.readouterr().err
 
 
+_TEMPLATES = [Path(feitian_sim.__file__).parent / "cli" / "templates" / files[0] for files, _ in TEMPLATES.values()]
+
+
+@pytest.mark.parametrize("path", [*map(path_of, shipped()), *_TEMPLATES], ids=lambda path: "/".join(path.parts[-2:]))
+def test_resolving_is_idempotent(path: Path):
+    """The resolved text gives the same model, text, hash and warnings."""
+    source = load(path)
+    again = from_resolved(source)
+    assert again.scenario == source.scenario
+    assert json.dumps(again.resolved_data()) == json.dumps(source.resolved_data())
+    assert again.config_hash == source.config_hash
+    assert sorted(warning.message for warning in again.warnings) == sorted(warning.message for warning in source.warnings)
+
+
 def test_the_digest_file_has_exactly_the_shipped_scenarios():
     assert list(recorded()) == shipped(), "run `make digests`"
 
 
 @pytest.mark.parametrize("name", [name for name in shipped() if name not in SLOW])
 def test_the_short_variant_gives_the_recorded_digest(name: str, tmp_path: Path, request: pytest.FixtureRequest):
-    """The digest was recorded by another process, without writing results."""
+    """The digest was recorded by another process, from the resolved text and without writing results."""
     settings = short_variant(name)
     try:
         done = feitian_sim.run(path_of(name), overrides=settings, output=tmp_path)

@@ -99,8 +99,13 @@ class CheckConfig(StrictModel):
         default=written("5s"),
         gt=0,
         description="Everything must work again within this time after the core is healed; default 5s. Source: chosen "
-        "longer than the sum of the scenario's longest time-outs: session, reconnection, election. With longer "
-        "time-outs of Pangu or Fuxi the default grows; a run that is too short for that is judged for safety only.",
+        "longer than the sum of the scenario's longest time-outs: session, reconnection, election. See also "
+        "extend_converge.",
+    )
+    extend_converge: bool = Field(
+        default=True,
+        description="Whether `feitian check` extends converge when a timeout of Pangu or Fuxi is longer; a run that is "
+        "too short for that is checked for safety only. Default: true, unless converge is given.",
     )
     budget: BudgetConfig = Field(default_factory=BudgetConfig, description="The faults that must be survived.")
     keep_faults: bool = Field(
@@ -127,6 +132,11 @@ class CheckConfig(StrictModel):
         default=None,
         description="End a run early, once all invariants of the second phase have been judged. Default: never.",
     )
+
+    @model_validator(mode="before")
+    @classmethod
+    def _given_converge_is_kept(cls, data: Any) -> Any:
+        return {"extend_converge": False, **data} if isinstance(data, dict) and "converge" in data else data
 
     @model_validator(mode="after")
     def _knobs_have_values(self) -> CheckConfig:

@@ -33,14 +33,18 @@ def made(results: Results) -> list[Made]:
             Made((), number, digest, run_folder(runs / BASE, number)) for number, digest in enumerate(results.digests)
         ]
     failed = [(one["axes"], one["run"]) for one in results.document["failed"]]
+    points = points_of(axes)
+    settings = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
     finished = (
         (point, number)
-        for point in points_of(axes)
+        for point in points
         for number in range(int(results.manifest["runs"]))
         if (dict(point.values), number) not in failed
     )
     return [
-        Made(point.overrides, number, digest, run_folder(confined(runs, point.folder), number))
+        Made(
+            tuple(settings.get(point, point.overrides)), number, digest, run_folder(confined(runs, point.folder), number)
+        )
         for (point, number), digest in zip(finished, results.digests, strict=False)
     ]
 

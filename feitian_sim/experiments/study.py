@@ -28,6 +28,7 @@ from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.extends import read_extended
 from feitian_sim.scenario.overrides import key_path
+from feitian_sim.scenario.resolved import resolved_overrides
 from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
 
 Axes = dict[str, tuple[str, ...]]
@@ -35,6 +36,8 @@ Kind = Literal["sweep", "compare"]
 PLAN = "plan.json"
 #: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
 SOURCE = "scenario.source.yaml"
+#: Characters of a value in the name of a folder.
+_FOLDER_LENGTH_MAX = 80
 
 
 @dataclass(frozen=True, slots=True)
@@ -84,6 +87,8 @@ class Study:
     input_names: tuple[str, ...]
     #: The scenario file that the user named; ``path`` is its copy when the study is resumed.
     origin: Path
+    #: For each point, the settings that turn the resolved scenario into that of the point.
+    resolved_overrides: tuple[tuple[str, ...], ...]
     #: The point that the others of a comparison are compared with.
     baseline: int = 0
     #: Condition until which runs are added, as text; empty where their number is given.
@@ -183,7 +188,9 @@ def study_of(
     folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
     over = axes_of(base, axes)
     points = points_of(over)
+    _check_folders(over)
     loaded = [load(path, (*overrides, *point.overrides), seed, runs, folders) for point in points]
+    stored = base.resolved_data()
     return Study(
         kind,
         path,
@@ -199,6 +206,7 @@ def study_of(
         inputs={name: file for variant in (base, *loaded) for name, file in variant.portable_inputs.items()},
         input_names=tuple(sorted({name for variant in (base, *loaded) for name in variant.inputs})),
         origin=path,
+        resolved_overrides=tuple(resolved_overrides(stored, one.scenario) for one in loaded),
         baseline=_position(points, baseline),
     )
 
@@ -275,6 +283,18 @@ def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
     return [Point(combination) for combination in itertools.product(*named)]
 
 
+def _check_folders(axes: Axes) -> None:
+    """Raises ScenarioError if the runs of two different values would be stored in the same folder."""
+    for key, values in axes.items():
+        by_folder: dict[str, str] = {}
+        for value in values:
+            if (other := by_folder.setdefault(_safe(value), value)) != value:
+                raise ScenarioError(
+                    f"the values {other!r} and {value!r} of the axis {key} would share the folder {_safe(value)!r}: "
+                    "write one of them differently"
+                )
+
+
 def _position(points: Sequence[Point], label: str | None) -> int:
     if label is None:
         return 0
@@ -294,6 +314,9 @@ def said(value: Any) -> str:
 
 
 def _safe(value: str) -> str:
-    """A value as part of a path."""
+    """A value as part of a path; a long one is cut and ends with its hash."""
     kept = "".join(letter if letter.isalnum() or letter in "-_.:=, " else "_" for letter in value)
-    return kept.replace(os.sep, "_")[:80]
+    if len(kept) > _FOLDER_LENGTH_MAX:
+        suffix = f"-{blake2b(value.encode(), digest_size=4).hexdigest()}"
+        kept = kept[: _FOLDER_LENGTH_MAX - len(suffix)] + suffix
+    return kept.replace(os.sep, "_")

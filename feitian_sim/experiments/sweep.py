@@ -339,10 +339,11 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
             "inputs": dict(base.inputs),
             "scenario_file": str(study.origin),
             "base_dir": str(study.origin.parent),
-            "data_dirs": [str(path) for path in base.data_dirs if path.is_dir()],
+            "data_dirs": [str(path.absolute()) for path in base.data_dirs if path.is_dir()],
             "seed": base.scenario.seed,
             "runs": base.scenario.runs,
             "axes": {key: list(given) for key, given in axes.items()},
+            "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
             "cpu_seconds_of_points": [{**dict(point.values), "cpu_seconds": one.cpu_seconds} for point, one in records],
             "sim_duration_s": base.scenario.duration / SECOND,
         }

@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from difflib import get_close_matches
-from typing import Annotated, Any, TypeVar
+from functools import cache
+from typing import Annotated, Any, ClassVar, Self, TypeVar
 
-from pydantic import BaseModel, BeforeValidator, ConfigDict, PlainSerializer, WithJsonSchema
+from pydantic import BaseModel, BeforeValidator, ConfigDict, PlainSerializer, TypeAdapter, WithJsonSchema, model_validator
 
 from feitian_sim.kernel import units
 
@@ -22,6 +23,41 @@ class StrictModel(BaseModel):
 
     # A validator is built when it is first used: most models are only read as a part of the scenario, or not at all.
     model_config = ConfigDict(extra="forbid", frozen=True, validate_default=True, defer_build=True)
+
+
+class FileOrKeys(StrictModel):
+    """A section whose optional ``file`` takes the place of some of its keys.
+
+    With a file, these keys must have their defaults, and the resolved scenario omits them.
+    """
+
+    #: What the file gives, for messages: "the mix".
+    file_gives: ClassVar[str]
+    file_replaces: ClassVar[tuple[str, ...]]
+
+    @property
+    def unused_keys(self) -> tuple[str, ...]:
+        """The keys that the file replaces; none without a file."""
+        return () if getattr(self, "file", None) is None else self.file_replaces
+
+    @model_validator(mode="after")
+    def _file_or_keys(self) -> Self:
+        changed = [key for key in self.unused_keys if getattr(self, key) != parsed_default(type(self), key)]
+        if changed:
+            raise ValueError(f"file gives {self.file_gives}: leave {', '.join(changed)} out")
+        return self
+
+
+@cache
+def parsed_default(model: type[BaseModel], name: str) -> object:
+    """The default of a field, parsed as if it were written in a scenario."""
+    field = model.model_fields[name]
+    default = field.get_default(call_default_factory=True)
+    if default is None or isinstance(default, BaseModel) or field.is_required():
+        return default
+    annotation: Any = Annotated[(field.annotation, *field.metadata)] if field.metadata else field.annotation
+    parsed: object = TypeAdapter(annotation).validate_python(default)
+    return parsed
 
 
 def policy_from(value: str | Mapping[str, Any] | Policy, table: Mapping[str, type[Policy]], what: str) -> Policy:

@@ -501,7 +501,7 @@ class PanguConfig(StrictModel):
         """Setting one key of the log must not reset the others to those of a log that elects its own leader."""
         if not isinstance(given, dict):
             return given
-        return {**_master_log().model_dump(mode="json", exclude_unset=True), **given}
+        return {**_master_log().model_dump(mode="json", exclude_defaults=True), **given}
 
     @field_validator("redundancy")
     @classmethod

@@ -24,7 +24,7 @@ def applications_are_possible(draft: Draft) -> Iterator[Problem]:
         flavours = scenario.ecs.flavours if scenario.ecs is not None else {}
         if flavours and draft.sound(("ecs",)) and application.flavour not in flavours:
             message = f"there is no flavour {application.flavour!r}{suggestion(application.flavour, flavours)}"
-            yield draft.problem((*path, "flavour") if "flavour" in application.model_fields_set else path, message)
+            yield draft.problem((*path, "flavour") if (*path, "flavour") in draft.source.values else path, message)
         yield from _releases(draft, path, application)
         for name, page in application.pages.items():
             yield from _steps(draft, (*path, "pages", name, "steps"), page.steps)

@@ -6,11 +6,10 @@ Values are compared, so a resolved scenario, which spells out every default, has
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from functools import cache
-from typing import Annotated, Any
 
-from pydantic import BaseModel, TypeAdapter
+from pydantic import BaseModel
 
+from feitian_sim.kernel.config_types import parsed_default
 from feitian_sim.kernel.distributions import Distribution
 from feitian_sim.scenario.problems import KeyPath
 
@@ -30,8 +29,8 @@ def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:
     elif rest:
         if value is not None:
             yield from ((*path, *below) for below in changed_keys(value, rest))
-    elif name in model.model_fields_set:  # Only a shortcut: an unset key has its default, which need not be parsed.
-        yield from _differences(path, value, _default(type(model), name))
+    elif value != field.default:  # Most defaults need not be parsed.
+        yield from _differences(path, value, parsed_default(type(model), name))
 
 
 def models_in(value: object, path: KeyPath = ()) -> Iterator[tuple[KeyPath, BaseModel]]:
@@ -54,15 +53,3 @@ def _differences(path: KeyPath, value: object, default: object) -> Iterator[KeyP
             yield from _differences((*path, field.alias or name), getattr(value, name), getattr(default, name))
     elif value != default:
         yield path
-
-
-@cache
-def _default(model: type[BaseModel], name: str) -> object:
-    """The default of a field, parsed as if it were written in a scenario."""
-    field = model.model_fields[name]
-    default = field.get_default(call_default_factory=True)
-    if default is None or isinstance(default, BaseModel) or field.is_required():
-        return default
-    annotation: Any = Annotated[(field.annotation, *field.metadata)] if field.metadata else field.annotation
-    parsed: object = TypeAdapter(annotation).validate_python(default)
-    return parsed

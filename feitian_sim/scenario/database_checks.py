@@ -31,7 +31,7 @@ def databases_are_possible(draft: Draft) -> Iterator[Problem]:
                 f"no flavour has {database.cores} cores and {rounded_size(database.memory)} of memory: add one to "
                 "ecs.flavours, or ask for less"
             )
-            yield draft.problem((*path, "cores" if "cores" in database.model_fields_set else "memory"), message)
+            yield draft.problem((*path, "cores" if (*path, "cores") in draft.source.values else "memory"), message)
         if len(database.members) > hosts:
             message = f"each of its {len(database.members)} members needs a host of its own, and there are {hosts}"
             yield draft.problem((*path, "replicas"), message)

@@ -131,7 +131,8 @@ def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
                 f"the first gate of {name} opens after {format_duration(batches[0].soak_ns)}, and shennong.rules may "
                 f"need {format_duration(needed_ns)} (period + held) to raise an alarm: raise dayu.care.{key}"
             )
-            yield draft.problem(("dayu", "care", key) if key in config.care.model_fields_set else path, message)
+            written = ("dayu", "care", key)
+            yield draft.problem(written if written in draft.source.values else path, message)
 
 
 def _has_defect(release: PackageConfig, key: str) -> bool:

@@ -209,6 +209,8 @@ RULES: tuple[Rule, ...] = (
          "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
     Rule(YcsbLoad, "minscanlength maxscanlength",
          lambda load, _: load.file is None and not load.properties({}).scanproportion, "while scanproportion is 0"),
+    Rule(YcsbLoad, "workload", lambda load, _: load.is_other_workload,
+         "when the proportions beside it are those of another core workload: remove them"),
     Rule(InstancesLoad, "cores_busy memory_write working_set disk_writes", lambda load, _: load.program != "load",
          "unless program is load"),
     Rule(InstancesLoad, "change_every", lambda load, _: not any(load.changes.model_dump().values()),

@@ -18,10 +18,11 @@ from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import imported_beside
-from feitian_sim.workloads.packing_config import PackingLoad
 from feitian_sim.workloads.traces.opendc import fragments_name
 
 _READ_AT_ONCE_BYTES = 1 << 20
+#: The keys whose text is the name of a data file.
+_FILE_KEYS = ("file", "hosts", "labels")
 
 
 def input_hashes(
@@ -43,10 +44,7 @@ def input_hashes(
 
 
 def data_file_names(scenario: Scenario) -> Iterator[str]:
-    """The files that any key ``file`` names, lists of hosts, and the files that the format of a trace implies."""
-    for load in scenario.load:
-        if isinstance(load, PackingLoad) and load.hosts is not None:
-            yield load.hosts
+    """The files that keys name, and those of published failure traces, which are known by their format."""
     yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
@@ -57,7 +55,7 @@ def data_file_names(scenario: Scenario) -> Iterator[str]:
 def _files_in(said: Any) -> Iterator[str]:
     if isinstance(said, dict):
         for key, value in said.items():
-            if key == "file":
+            if key in _FILE_KEYS:
                 yield from (name for name in (value if isinstance(value, list) else [value]) if isinstance(name, str))
             yield from _files_in(value)
         if said.get("format") == "opendc" and isinstance(said.get("file"), str):

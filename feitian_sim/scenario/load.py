@@ -31,7 +31,7 @@ from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, i
 from feitian_sim.scenario.schema_walk import default_at
 from feitian_sim.scenario.source import parse
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.sweep import axes_are_valid
+from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
 from feitian_sim.scenario.yaml_nodes import Source
 from feitian_sim.trust import Trust, trust_level
 
@@ -125,9 +125,13 @@ class Loaded:
         """The parsed lines of ``expect``."""
         return tuple(parse_expectation(text, self.metrics) for text in self.scenario.expect)
 
+    def resolved_data(self) -> dict[str, Any]:
+        """The data of :meth:`resolved_yaml`."""
+        return with_valid_axes(self.scenario, resolved.resolved_data(self.scenario), self.data)
+
     def resolved_yaml(self) -> str:
         """The scenario with everything written out; loads to the same."""
-        return resolved.resolved_yaml(self.scenario)
+        return resolved.resolved_yaml(self.resolved_data())
 
 
 def load(

@@ -2,22 +2,32 @@
 
 The dump is a scenario and loads to the same model. The hash names results. It covers everything that decides their
 numbers, also the contents of the files that the scenario names.
+
+So a run may depend on the values in the model only, never on which keys were written. A preset, or a default that depends
+on another key, is expanded by a validator with ``mode="before"``.
 """
 
 from __future__ import annotations
 
 import io
 import json
-from collections.abc import Mapping
+import re
+from collections.abc import Iterator, Mapping
 from hashlib import sha256
 from typing import Any
 
 from pydantic import BaseModel
 from ruamel.yaml import YAML
 
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel.config_types import FileOrKeys
 from feitian_sim.scenario.model import Scenario
 
 _HASH_DIGITS = 8
+#: A key that can be a part of a dotted path.
+_NAME = re.compile(r"[a-z][a-z0-9_]*")
+#: Fields in which an absent key inherits a value from elsewhere, so that null must be written.
+_INHERITING = ((ClusterConfig, "machines"),)
 
 
 def resolved_data(scenario: Scenario) -> dict[str, Any]:
@@ -27,15 +37,15 @@ def resolved_data(scenario: Scenario) -> dict[str, Any]:
     return found
 
 
-def resolved_yaml(scenario: Scenario) -> str:
-    """The scenario as YAML that loads to the same model."""
+def resolved_yaml(data: Mapping[str, Any]) -> str:
+    """Resolved data as YAML."""
     yaml = YAML(typ="safe", pure=True)
     yaml.default_flow_style = False
     yaml.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
     yaml.width = 110
     yaml.allow_unicode = True
     text = io.StringIO()
-    yaml.dump(resolved_data(scenario), text)
+    yaml.dump(data, text)
     return text.getvalue()
 
 
@@ -44,19 +54,48 @@ def config_hash(scenario: Scenario, files: Mapping[str, str], leave_out: tuple[s
     data: dict[str, Any] = scenario.model_dump(mode="json", by_alias=True)
     for key in leave_out:
         del data[key]
-    canonical = json.dumps([data, dict(files)], sort_keys=True, separators=(",", ":"), ensure_ascii=True)
+    # Keys are not sorted: the order of a mapping can decide a run, as that of key columns or of weighted pages does.
+    canonical = json.dumps([data, sorted(files.items())], separators=(",", ":"), ensure_ascii=True)
     return sha256(canonical.encode()).hexdigest()[:_HASH_DIGITS]
 
 
+def resolved_overrides(base: dict[str, Any], variant: Scenario) -> tuple[str, ...]:
+    """The settings, in the form of ``--set``, that turn the resolved data ``base`` into ``variant`` without its axes.
+
+    The settings that made the variant from the source file are not enough: in the resolved file, the values that derive
+    from a key are written out and no longer follow it.
+    """
+    new = resolved_data(variant) | {"sweep": {}, "expected_failures": []}
+    if "check" in new:
+        new["check"]["knobs"] = {}
+    return tuple(setting for key in base | new for setting in _settings(key, base.get(key), new.get(key)))
+
+
+def _settings(key: str, old: Any, new: Any) -> Iterator[str]:
+    text = json.dumps(new, ensure_ascii=False)
+    if text == json.dumps(old, ensure_ascii=False):
+        return
+    if isinstance(old, dict) and isinstance(new, dict) and list(old) == list(new) and all(map(_NAME.fullmatch, new)):
+        for name in new:
+            yield from _settings(f"{key}.{name}", old[name], new[name])
+    elif isinstance(old, list) and isinstance(new, list) and len(old) == len(new):
+        for index, items in enumerate(zip(old, new, strict=True)):
+            yield from _settings(f"{key}[{index}]", *items)
+    else:
+        yield f"{key}={text}"
+
+
 def _pruned(value: Any, dumped: Any) -> Any:
-    """``dumped`` without the keys whose value is absent (None) by default."""
+    """``dumped`` without the keys that are absent (None) by default, and without those that a file replaces."""
     if isinstance(value, BaseModel) and isinstance(dumped, dict):
-        result = {}
-        for name, field in type(value).model_fields.items():
+        result, model = dict(dumped), type(value)
+        unused = value.unused_keys if isinstance(value, FileOrKeys) else ()
+        for name, field in model.model_fields.items():
             key, inner = field.alias or name, getattr(value, name)
-            if key not in dumped or (inner is None and field.default is None):
-                continue
-            result[key] = _pruned(inner, dumped[key])
+            if name in unused or (inner is None and field.default is None):
+                result.pop(key, None)
+            elif key in result and (model, name) not in _INHERITING:
+                result[key] = _pruned(inner, result[key])
         return result
     if isinstance(value, tuple) and isinstance(dumped, list):
         return [_pruned(inner, item) for inner, item in zip(value, dumped, strict=True)]

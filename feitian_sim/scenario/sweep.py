@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import copy
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from functools import partial
+from itertools import chain
 from typing import Any
+
+from pydantic import ValidationError
 
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.overrides import key_path, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
-from feitian_sim.scenario.problems import Problem, ScenarioProblems, suggestion
+from feitian_sim.scenario.problems import KeyPath, Position, Problem, ScenarioProblems, suggestion
 from feitian_sim.scenario.schema_walk import default_at
 from feitian_sim.scenario.yaml_nodes import Source
 
@@ -35,6 +39,44 @@ def axes_are_valid(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("check", "knobs", key), f"{key!r} is no key such as nuwa.log.window", at_key=True)
         else:
             yield from _axis(draft, ("check", "knobs"), key, values)
+
+
+def with_valid_axes(scenario: Scenario, resolved: dict[str, Any], written: Mapping[str, Any]) -> dict[str, Any]:
+    """``resolved`` data in which the smallest part around an axis stays as ``written``, where the axis needs that.
+
+    An axis may name a key of a short form, which the resolved data does not have, or change the ``kind`` of a section
+    whose defaults belong to one kind only.
+    """
+    knobs = scenario.check.knobs if scenario.check is not None else {}
+    for key, values in (*scenario.sweep.items(), *knobs.items()):
+        path = key_path(key) or ()
+        parts = (_with_written(resolved, written, path[:depth]) for depth in range(len(path) - 1, 0, -1))
+        for data in chain([resolved], (part for part in parts if _is_same(scenario, part))):
+            if not any(_axis(Draft(scenario, Source(data, {}, {(): Position("resolved")})), (), key, values)):
+                resolved = data
+                break
+    return resolved
+
+
+def _with_written(resolved: Any, written: Any, path: KeyPath) -> Any:
+    """A copy of ``resolved`` with the value at ``path`` as it is in ``written``, or without it if that has none."""
+    if not path or type(resolved) is not type(written) or not isinstance(written, dict | list):
+        return copy.deepcopy(written)
+    key: Any = path[0]
+    result: Any = copy.copy(resolved)
+    try:
+        result[key] = _with_written(result[key], written[key], path[1:])
+    except (LookupError, TypeError):
+        if isinstance(result, dict):
+            result.pop(key, None)
+    return result
+
+
+def _is_same(scenario: Scenario, data: Any) -> bool:
+    try:
+        return type(scenario).model_validate(data).model_dump(mode="json") == scenario.model_dump(mode="json")
+    except ValidationError:
+        return False
 
 
 def _expected_failures(draft: Draft) -> Iterator[Problem]:

@@ -221,12 +221,12 @@ class Published(StrictModel):
         "if it moves further from the published one by more than the tolerance, or if the gap has closed.",
     )
 
-    @model_validator(mode="after")
-    def _errors_for_an_estimate(self) -> Published:
-        if self.estimate is not None and "tolerance" not in self.model_fields_set:
-            # The model is frozen for its readers; this completes its default.
-            object.__setattr__(self, "tolerance", Tolerance(standard_errors=3))
-        return self
+    @model_validator(mode="before")
+    @classmethod
+    def _errors_for_an_estimate(cls, data: Any) -> Any:
+        if isinstance(data, dict) and data.get("estimate") is not None:
+            return {"tolerance": {"standard_errors": 3}, **data}
+        return data
 
     @model_validator(mode="after")
     def _one_of_both(self) -> Published:

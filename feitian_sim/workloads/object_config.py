@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, SizeDistribution, StrictModel, written
+from feitian_sim.kernel.config_types import FileOrKeys
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 from feitian_sim.workloads.popularity_config import Popularity
 
@@ -35,11 +36,14 @@ class ObjectRatios(StrictModel):
         return self.model_dump(by_alias=True)
 
 
-class ObjectsLoad(PacedLoad):
+class ObjectsLoad(PacedLoad, FileOrKeys):
     """Requests for objects in a mix: as the scenario says, of a COSBench workload, or drawn from a log of requests.
 
     The objects that are read are preloaded: they exist at time 0.
     """
+
+    file_gives = "the mix"
+    file_replaces = ("ratios", "size", "buckets", "objects", "new_objects", "popularity")
 
     kind: Literal["objects"]
     file: str | None = Field(
@@ -80,13 +84,6 @@ class ObjectsLoad(PacedLoad):
         description="Client processes that share the operations, on the client machines (count); default 8. Source: "
         "chosen.",
     )
-
-    @model_validator(mode="after")
-    def _one_mix(self) -> ObjectsLoad:
-        given = {"ratios", "size", "buckets", "objects", "new_objects", "popularity"} & self.model_fields_set
-        if self.file is not None and given:
-            raise ValueError(f"file gives the mix: leave {', '.join(sorted(given))} out")
-        return self
 
 
 class ObjectTraceLoad(Load):

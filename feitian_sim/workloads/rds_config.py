@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import DurationDistribution, StrictModel
+from feitian_sim.kernel.config_types import FileOrKeys
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 
 
@@ -26,8 +27,11 @@ class TpccWeights(StrictModel):
         return self
 
 
-class RdsOltpLoad(PacedLoad):
+class RdsOltpLoad(PacedLoad, FileOrKeys):
     """Transactions on a database: those of TPC-C, or in the shape of another benchmark's."""
+
+    file_gives = "the mix"
+    file_replaces = ("weights",)
 
     kind: Literal["rds-oltp"]
     database: str = Field(description="Name of the database. Its dataset is tpcc, or records for the mix of a file.")
@@ -52,12 +56,6 @@ class RdsOltpLoad(PacedLoad):
         description="Client processes that share the transactions, on the client machines (count); default 4. Source: "
         "chosen.",
     )
-
-    @model_validator(mode="after")
-    def _one_mix(self) -> RdsOltpLoad:
-        if self.file is not None and "weights" in self.model_fields_set:
-            raise ValueError("weights and file both give a mix: leave one out")
-        return self
 
 
 class RdsBankLoad(Load):

@@ -8,14 +8,18 @@ from typing import Annotated, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, StrictModel, written
+from feitian_sim.kernel.config_types import FileOrKeys
 from feitian_sim.workloads.paced_config import Load, PoissonArrival
 from feitian_sim.workloads.popularity_config import Popularity
 
 _FACTORS = "0.6 0.5 0.4 0.4 0.4 0.5 0.6 0.8 1 1.1 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.3 1.4 1.6 1.6 1.3 0.9"
 
 
-class DayConfig(StrictModel):
+class DayConfig(FileOrKeys):
     """Shape of a day: how the rate of a load changes from hour to hour, again and again."""
+
+    file_gives = "the shape"
+    file_replaces = ("factors",)
 
     length: Duration = Field(
         default=written("24h"),
@@ -38,8 +42,6 @@ class DayConfig(StrictModel):
 
     @model_validator(mode="after")
     def _something(self) -> DayConfig:
-        if self.file is not None and "factors" in self.model_fields_set:
-            raise ValueError("factors and file both give the shape: leave one out")
         if not sum(self.factors):
             raise ValueError("one of the factors must be above 0")
         return self

@@ -1,12 +1,14 @@
 """Configuration of ``ycsb``: the workloads of the Yahoo! Cloud Serving Benchmark on a table of OTS.
 
 The properties have YCSB's names. They come from a property file of YCSB as it is, from one of its six core workloads by
-name, or from the scenario, which goes before both.
+name, or from the scenario, which goes before both. A core workload is expanded when the scenario is read; a file is read
+when the load is set up.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Any, Literal
 
@@ -20,46 +22,77 @@ from feitian_sim.workloads.paced_config import PacedLoad
 Distribution = Literal["uniform", "zipfian", "latest", "sequential"]
 CoreWorkload = Literal["a", "b", "c", "d", "e", "f"]
 _SOURCE = "Source: YCSB's CoreWorkload."
+#: Default of recordcount for a table that begins empty.
+_RECORDS = 1000
 
 
 def _share(what: str, default: float) -> Any:
     return Field(default=default, ge=0, description=f"Share of {what}; default {default:g}. {_SOURCE}")
 
 
-class YcsbProperties(StrictModel):
-    """Properties of YCSB."""
+class YcsbKeys(StrictModel):
+    """Properties of YCSB as keys of a load. Null: as its property file says, or else the default."""
 
-    recordcount: int = Field(
-        default=1000,
+    recordcount: int | None = Field(
+        default=None,
         ge=1,
         description="Records in the table before the first operation (count); default 1000, or what the table has. "
         f"{_SOURCE}",
     )
-    operationcount: int = Field(
+    operationcount: int | None = Field(
         default=0, ge=0, description=f"Operations in all, 0 for no limit (count); default 0. {_SOURCE}"
     )
-    fieldcount: int = Field(default=10, ge=1, le=1024, description=f"Fields of a record (count); default 10. {_SOURCE}")
-    fieldlength: int = Field(default=100, ge=1, description=f"Size of a field (bytes); default 100. {_SOURCE}")
-    readallfields: bool = Field(default=True, description=f"Whether reads get all fields or one; default true. {_SOURCE}")
-    writeallfields: bool = Field(
+    fieldcount: int | None = Field(
+        default=10, ge=1, le=1024, description=f"Fields of a record (count); default 10. {_SOURCE}"
+    )
+    fieldlength: int | None = Field(default=100, ge=1, description=f"Size of a field (bytes); default 100. {_SOURCE}")
+    readallfields: bool | None = Field(
+        default=True, description=f"Whether reads get all fields or one; default true. {_SOURCE}"
+    )
+    writeallfields: bool | None = Field(
         default=False, description=f"Whether updates write all fields or one; default false. {_SOURCE}"
     )
-    readproportion: float = _share("reads", 0.95)
-    updateproportion: float = _share("updates", 0.05)
-    insertproportion: float = _share("insertions of new records", 0)
-    scanproportion: float = _share("scans", 0)
-    readmodifywriteproportion: float = _share("reads of a record that is then written", 0)
-    requestdistribution: Distribution = Field(
+    readproportion: float | None = _share("reads", 0.95)
+    updateproportion: float | None = _share("updates", 0.05)
+    insertproportion: float | None = _share("insertions of new records", 0)
+    scanproportion: float | None = _share("scans", 0)
+    readmodifywriteproportion: float | None = _share("reads of a record that is then written", 0)
+    requestdistribution: Distribution | None = Field(
         default="uniform",
         description="Which records are used: uniform, zipfian (exponent 0.99, scattered over all records), latest (the "
         "newest most often) or sequential (in the order of their keys, each client process in a range of its own); "
         f"default uniform. {_SOURCE}",
     )
-    minscanlength: int = Field(default=1, ge=1, description=f"Least records of a scan (count); default 1. {_SOURCE}")
-    maxscanlength: int = Field(default=1000, ge=1, description=f"Most records of a scan (count); default 1000. {_SOURCE}")
-    scanlengthdistribution: Literal["uniform"] = Field(
+    minscanlength: int | None = Field(
+        default=1, ge=1, description=f"Least records of a scan (count); default 1. {_SOURCE}"
+    )
+    maxscanlength: int | None = Field(
+        default=1000, ge=1, description=f"Most records of a scan (count); default 1000. {_SOURCE}"
+    )
+    scanlengthdistribution: Literal["uniform"] | None = Field(
         default="uniform", description=f"Distribution of the length of scans: uniform, the only one. {_SOURCE}"
     )
+
+
+@dataclass(frozen=True, slots=True)
+class YcsbProperties:
+    """The properties in effect; see :class:`YcsbKeys`."""
+
+    recordcount: int
+    operationcount: int
+    fieldcount: int
+    fieldlength: int
+    readallfields: bool
+    writeallfields: bool
+    readproportion: float
+    updateproportion: float
+    insertproportion: float
+    scanproportion: float
+    readmodifywriteproportion: float
+    requestdistribution: Distribution
+    minscanlength: int
+    maxscanlength: int
+    scanlengthdistribution: Literal["uniform"]
 
     @property
     def proportions(self) -> dict[str, float]:
@@ -91,7 +124,7 @@ CORE: Mapping[str, Mapping[str, Any]] = MappingProxyType(
 )
 
 
-class YcsbLoad(PacedLoad, YcsbProperties):
+class YcsbLoad(PacedLoad, YcsbKeys):
     """Operations of YCSB on a table of OTS. They begin when the table is served and has its records."""
 
     kind: Literal["ycsb"]
@@ -111,6 +144,18 @@ class YcsbLoad(PacedLoad, YcsbProperties):
         "chosen.",
     )
 
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_workload(cls, data: Any) -> Any:
+        """Give each absent property the value of the core workload or its default; with a file, leave it to the file."""
+        if not isinstance(data, dict):
+            return data
+        absent = [name for name in YcsbKeys.model_fields if data.get(name) is None]
+        if data.get("file") is not None:
+            return data | dict.fromkeys(absent)
+        preset = CORE.get(str(data.get("workload")), {})
+        return data | {name: preset.get(name, YcsbKeys.model_fields[name].default) for name in absent}
+
     @model_validator(mode="after")
     def _sound(self) -> YcsbLoad:
         if self.workload is not None and self.file is not None:
@@ -121,13 +166,20 @@ class YcsbLoad(PacedLoad, YcsbProperties):
 
     def properties(self, from_file: Mapping[str, Any]) -> YcsbProperties:
         """The properties in effect. Raises ValueError for those that do not go together."""
-        said = {name: getattr(self, name) for name in YcsbProperties.model_fields if name in self.model_fields_set}
-        found = YcsbProperties.model_validate({**(CORE[self.workload] if self.workload else from_file), **said})
+        defaults = {name: field.default for name, field in YcsbKeys.model_fields.items()} | {"recordcount": _RECORDS}
+        given = {name: value for name in defaults if (value := getattr(self, name)) is not None}
+        found = YcsbProperties(**{**defaults, **from_file, **given})
         if not any(found.proportions.values()):
             raise ValueError("one of readproportion, updateproportion and the others must be above 0")
         if found.minscanlength > found.maxscanlength:
             raise ValueError("minscanlength must not be above maxscanlength")
         return found
+
+    @property
+    def is_other_workload(self) -> bool:
+        """Whether its keys replace the mix of its core workload by that of another one."""
+        matching = [name for name, keys in CORE.items() if all(getattr(self, key) == keys[key] for key in keys)]
+        return bool(matching) and self.workload not in matching
 
 
 def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -> Iterator[tuple[str, str]]:
@@ -140,7 +192,7 @@ def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -
         return
     if not table.records:
         return
-    if "recordcount" in load.model_fields_set and of.recordcount != table.records:
+    if load.recordcount not in (None, table.records):
         yield "recordcount", f"table {table.name} has {table.records} records at the beginning: leave recordcount out"
     for key, asked, there in (
         ("fieldcount", of.fieldcount, table.fields),
@@ -164,13 +216,13 @@ def read_properties(name: str, text: str) -> dict[str, Any]:
         if key == "workload":
             if value.rpartition(".")[2] != "CoreWorkload":
                 raise ScenarioError(f"{name}:{number}: only CoreWorkload is known, not {value}")
-        elif key not in YcsbProperties.model_fields:
-            known = ", ".join(YcsbProperties.model_fields)
+        elif key not in YcsbKeys.model_fields:
+            known = ", ".join(YcsbKeys.model_fields)
             raise ScenarioError(f"{name}:{number}: the property {key!r} is not known here (properties: {known})")
         else:
             found[key], lines[key] = value, number
     try:
-        model = YcsbProperties.model_validate(found)
+        model = YcsbKeys.model_validate(found)
     except ValidationError as error:
         wrong = error.errors()[0]
         key = str(wrong["loc"][0])

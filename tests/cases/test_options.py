@@ -19,7 +19,6 @@ from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.batched_limits import IGNORED_KEYS, left_out
 from feitian_sim.scenario.ineffective_options import RULES
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.resolved import resolved_yaml
 from feitian_sim.scenario.wiring import build
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
 
@@ -107,6 +106,8 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
     ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
     ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
+    ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
+     "updateproportion: 0.5}]"),
     ("load[0].disk_writes", "fuxi={}", "ecs={}",
      "load=[{kind: ecs-instances, clients: 1, program: idle, disk_writes: 5}]"),
     ("load[0].change_every", "fuxi={}", "ecs={}", "load=[{kind: ecs-instances, clients: 1, change_every: 5s}]"),
@@ -147,7 +148,7 @@ def test_each_rule_warns_and_names_the_key(rule, example, tmp_path):
     (tmp_path / "program.py").write_text(PROGRAM, encoding="utf-8")
     loaded = load_text(BASE, tmp_path, overrides=settings)
     assert _ineffective(loaded) == [f"{key} has no effect {rule.reason}"]
-    assert _ineffective(load_text(resolved_yaml(loaded.scenario), tmp_path)) == _ineffective(loaded)
+    assert _ineffective(load_text(loaded.resolved_yaml(), tmp_path)) == _ineffective(loaded)
 
 
 @pytest.mark.parametrize(
@@ -287,7 +288,7 @@ def test_the_batched_model_names_the_changed_keys_that_it_ignores():
     )  # fmt: skip
     keys = "pangu.repair.weight, pangu.client.hedge, cluster.sharing.background, nuwa.servers, pangu.rebalance.disks"
     assert left_out(loaded.scenario) == (f"the batched model leaves out these keys: {keys}",)
-    assert left_out(load_text(resolved_yaml(loaded.scenario)).scenario) == left_out(loaded.scenario)
+    assert left_out(load_text(loaded.resolved_yaml()).scenario) == left_out(loaded.scenario)
     assert left_out(_loaded().scenario) == ()
 
 

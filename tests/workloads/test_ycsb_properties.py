@@ -25,7 +25,7 @@ def test_core_workloads_are_those_of_the_property_files(name: str, data_dir: Pat
     text = (data_dir / "kv_workloads" / f"ycsb_workload{name}.properties").read_text()
     found = read_properties(name, text)
     assert found.pop("recordcount") == found.pop("operationcount") == 1000
-    assert _load().properties(found) == _load(workload=name).properties({})
+    assert _load(file="x").properties(found) == _load(workload=name).properties({})
 
 
 def test_the_scenario_goes_before_the_file() -> None:

@@ -28,7 +28,7 @@ _MARGIN = 3
 def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
     """The check as it suits the scenario's time-outs, and a note for the user; empty when it suits them as written.
 
-    A ``converge`` that the scenario names stays. Its default grows. A run too short for that is judged for safety only.
+    ``converge`` grows if ``extend_converge`` is set. A run too short for that is judged for safety only.
     """
     times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
     slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}
@@ -38,7 +38,7 @@ def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
     needed_ns = _MARGIN * max(slow.values())
     named = ", ".join(f"{key} {_seconds(time_ns)}" for key, time_ns in slow.items())
     reason = f"check.converge {_seconds(check.converge)} is not longer than {named}"
-    if "converge" in check.model_fields_set or check.invariants is not None:
+    if not check.extend_converge or check.invariants is not None:
         return check, f"{reason}: an invariant of recovery may fail for that reason alone"
     if check.faults_until + needed_ns < scenario.duration:
         return check.model_copy(update={"converge": needed_ns}), f"{reason}, so it is {_seconds(needed_ns)} here"

@@ -10,7 +10,7 @@ import csv
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
@@ -30,6 +30,7 @@ from feitian_sim.pangu.durability.estimates import Amount
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.resolved import resolved_overrides
 from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
@@ -49,6 +50,8 @@ class Options:
     runs: int | None = None
     target: float | None = None
     data: tuple[Path, ...] = ()
+    #: To repeat a study from its resolved scenario: the settings of each variant, in place of the values of its axes.
+    resolved_overrides: tuple[tuple[str, ...], ...] = ()
 
 
 def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
@@ -94,9 +97,11 @@ def _variants(path: Path, options: Options) -> tuple[Loaded, Axes, list[tuple[Po
     runs = RUNS if options.runs is None and base.scenario.runs == 1 else options.runs
     base = load(path, options.overrides, options.seed, runs, options.data)
     axes = axes_of(base, options.axes) if options.axes or base.scenario.sweep else {}
+    points = points_of(axes)
+    settings = dict(zip(points, options.resolved_overrides, strict=False))
     variants = [
-        (point, load(path, (*options.overrides, *point.overrides), options.seed, runs, options.data))
-        for point in points_of(axes)
+        (point, load(path, (*options.overrides, *settings.get(point, point.overrides)), options.seed, runs, options.data))
+        for point in points
     ]
     for _, loaded in variants:
         checked_horizon_ns(loaded)
@@ -201,6 +206,8 @@ def study(
                 scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
                 data_dirs=[str(one.absolute()) for one in options.data],
             )  # fmt: skip
+            stored = base.resolved_data()
+            written["resolved_overrides"] = [resolved_overrides(stored, loaded.scenario) for _, loaded in variants]
             written |= {"digest": document["digest"], "files": manifest.file_hashes(folder.path)}
             write_json(folder.path / "manifest.json", written)
         return document, folder.commit()
@@ -211,6 +218,7 @@ def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
     """The digest of the study in a folder with this manifest, made again from its resolved scenario."""
     axes = {key: tuple(values) for key, values in about["axes"].items()}
     options = Options(axes=axes, runs=about["runs"], data=input_dirs(folder, recorded_dirs(about)))
+    options = replace(options, resolved_overrides=tuple(map(tuple, about.get("resolved_overrides", ()))))
     return str(assessed(folder / "scenario.resolved.yaml", options)["digest"])
 
 
