@@ -36,7 +36,9 @@ class BudgetConfig(StrictModel):
         "default 0.",
     )
     replicas: int = Field(
-        default=3, ge=1, description="Copies that each chunk has again in the end (count); default 3, as pangu.replicas."
+        default=3,
+        ge=1,
+        description="Copies that each chunk has again in the end (count); default 3, or pangu.replicas if that is less.",
     )
 
     def down_of(self, members: int) -> int:

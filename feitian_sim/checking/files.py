@@ -146,12 +146,29 @@ class ReplicasComeBack(Invariant):
 
 
 class ReplicasStandApart(Invariant):
-    """PG4: spread of replicas."""
+    """PG4: spread of replicas.
+
+    Several racks are demanded only where the policy's own rule (``satisfied``) does, and where it had the choice: a
+    policy accepts a worse place rather than none, and a chunk is not moved when a better place appears.
+    """
 
     id = "PG4"
     needs = _PANGU
-    claim = "no two replicas of a chunk are on one machine, and three or more are not all in one rack"
+    claim = "no two replicas of a chunk are on one machine, nor three or more all in one rack against the policy's rule"
     when: ClassVar[When] = "end"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # Machines that were no choice for part of the run.
+        self._was_absent: dict[str, None] = {}
+
+    @on("pangu.server_dead")
+    def _declared_dead(self, now_ns: int, fact: Any) -> None:
+        self._was_absent[fact.server] = None
+
+    @on("hardware.machine_crashed", "hardware.machine_switched_on")
+    def _was_down(self, now_ns: int, fact: Any) -> None:
+        self._was_absent[fact.machine] = None
 
     @on("pangu.chunk_told")
     def _told(self, now_ns: int, fact: Any) -> None:
@@ -160,7 +177,8 @@ class ReplicasStandApart(Invariant):
         if len({*believed}) < len(believed):
             self.broken(now_ns, f"chunk {fact.chunk} is twice on one machine: {fact.believed}")
         racks = {name.split("/")[0] for name in believed}
-        if len(believed) > 2 and len(racks) == 1:
+        had_choice = any(name not in self._was_absent for name in fact.alternatives.split())
+        if len(believed) > 2 and len(racks) == 1 and had_choice:
             self.broken(now_ns, f"chunk {fact.chunk} is only in one rack: {fact.believed}")
 
 

@@ -498,11 +498,13 @@ def draw_core(
     down_of: Callable[[int], int],
     clients: Sequence[str],
     patience_ns: int,
+    max_outside: int | None = None,
 ) -> tuple[list[Line], tuple[str, ...]]:
     """The faults that last to the end, from ``after_ns`` on, and the machines of the core.
 
     ``down_of(members)``: how many of so many members may be outside the core. ``patience_ns``: the time within which the
     core must have settled. Every timeout of the scenario is well below it.
+    ``max_outside``: a limit for all groups together.
     """
     outside: dict[str, None] = {}
     for role in targets.groups:
@@ -511,7 +513,7 @@ def draw_core(
         count = stream.integer(max(0, most) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
             left = {one.partition("/")[0] for one in targets.servers if one not in outside and one != members[place]}
-            if len(left) >= targets.racks_needed:
+            if len(left) >= targets.racks_needed and len(outside) != max_outside:
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:

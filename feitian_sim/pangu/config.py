@@ -516,6 +516,11 @@ class PanguConfig(StrictModel):
         return self
 
     @property
+    def tolerated_losses(self) -> int:
+        """The number of servers whose loss all data survives, both while it is replicated and once it is coded."""
+        return min(self.replicas, self.scheme.fewest_fatal) - 1
+
+    @property
     def scheme(self) -> Redundancy:
         """The redundancy of the dataset and of sealed files."""
         return redundancy_from(self.redundancy) if self.redundancy else Replication(self.replicas)

@@ -260,7 +260,8 @@ class ChunkTold(Fact):
     """At the end: the servers that hold a sealed chunk, as the active master believes, and those that really do.
 
     Servers are machines, separated by spaces. ``holders`` are up, and have the chunk whole and undamaged. ``promised``:
-    whether a client got an acknowledgement for something in it.
+    whether a client got an acknowledgement for something in it. ``alternatives``: where the believed servers break
+    the rule of the placement policy, the servers of other racks that have room for a replica; otherwise empty.
     """
 
     chunk: int
@@ -269,6 +270,7 @@ class ChunkTold(Fact):
     holders: str
     living_servers: int
     promised: bool
+    alternatives: str = ""
 
 
 @fact("pangu.chunk_hot")

@@ -57,8 +57,20 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
             key = "servers_down" if check.budget.down_of(members) > (members - 1) // 2 else "disks_lost"
             yield draft.problem(("check", "budget", key), text)
             break
-    if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
-        yield draft.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {scenario.pangu.replicas}")
+    if (pangu := scenario.pangu) is None:
+        return
+    budget = check.budget
+    # The default is lowered to pangu.replicas when the checker is built.
+    if pangu.replicas < budget.replicas != BudgetConfig().replicas:
+        yield draft.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {pangu.replicas}")
+    traded = min(map(budget.down_of, log_sizes(scenario).values()), default=0) if budget.lost_instead else 0
+    if budget.disks_lost + traded > pangu.tolerated_losses:
+        key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "lost_instead"
+        yield draft.problem(
+            ("check", "budget", key),
+            f"the budget loses the disks of {budget.disks_lost + traded} machines, and pangu.replicas and "
+            f"pangu.redundancy promise to survive {pangu.tolerated_losses}: lower it, or add redundancy",
+        )
 
 
 def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:

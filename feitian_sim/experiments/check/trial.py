@@ -178,7 +178,13 @@ class Arena:
         if lost and self.ground.has_disks:
             faults += draw_losses(self.ground, stream("losses"), until_ns, lost)
         outside, core = draw_core(
-            self.ground, stream("core"), until_ns, budget.down_of, self._clients, self.check.converge
+            self.ground,
+            stream("core"),
+            until_ns,
+            budget.down_of,
+            self._clients,
+            self.check.converge,
+            _max_outside(self.loaded.scenario),
         )
         if self.profile == "none":
             outside, core = [], (*self.ground.servers, *self._clients)
@@ -298,6 +304,12 @@ def _drift_ppm(scenario: Scenario) -> int:
     """The greatest clock error that cannot break a lease of a replicated log, in parts per million."""
     parts = (scenario.nuwa, scenario.pangu)
     return min((part.log.drift_ppm for part in parts if part is not None), default=0)
+
+
+def _max_outside(scenario: Scenario) -> int | None:
+    """Servers that may stay outside the core where data has less redundancy than the default budget assumes."""
+    tolerated = scenario.pangu.tolerated_losses if scenario.pangu is not None else None
+    return tolerated if tolerated is not None and tolerated < BudgetConfig().replicas - 1 else None
 
 
 def _racks_needed(scenario: Scenario) -> int:

@@ -233,7 +233,10 @@ class GroundTruth:
                 and _is_good(keeper, chunk, version, length_bytes)
                 and chunks.counts_on(chunk, server)
             ]
-            told = ChunkTold(chunk, version, " ".join(believed), " ".join(holders), living, chunk in promised)
+            alternatives = _alternatives(context, chunk, length_bytes)
+            told = ChunkTold(
+                chunk, version, " ".join(believed), " ".join(holders), living, chunk in promised, alternatives
+            )
             self._sim.emit(told)
 
     def tell_masters(self) -> None:
@@ -359,3 +362,16 @@ def _is_in(state: MasterState, file: AcknowledgedFile) -> bool:
     except NamespaceError:
         return False
     return all(chunk in chunks for chunk in file.chunks)
+
+
+def _alternatives(context: MasterContext, chunk: int, length_bytes: int) -> str:
+    """See :class:`ChunkTold`."""
+    view, servers = context.view, context.locations.servers(chunk)
+    if not servers or context.policy.satisfied(view, servers):
+        return ""
+    free = view.candidates(servers, length_bytes)
+    elsewhere = free[~np.isin(view.rack[free], view.rack[list(servers)])].tolist()
+    if len(np.unique(view.rack[view.capacity_bytes > 0])) < len(servers):
+        # A policy that wants a rack for each replica cannot keep its rule in this cluster, and promises nothing.
+        elsewhere = [server for server in elsewhere if context.policy.satisfied(view, [*servers[1:], server])]
+    return " ".join(view.names[server] for server in elsewhere)
