@@ -16,6 +16,7 @@ import numpy as np
 from feitian_sim.experiments.confinement import child
 from feitian_sim.kernel import ScenarioError, Unfinished
 from feitian_sim.kernel.tables import Column, read_columns
+from feitian_sim.runtime.load_requests import has_requests, loads_of
 from feitian_sim.scenario.problems import shortened, suggestion
 
 
@@ -73,9 +74,8 @@ class FactLookup:
         """The requests of each load."""
         found = []
         for kind, names in self._kinds.items():
-            if "start_s" in names and not names.isdisjoint(("load", "owner")) and kind != Unfinished.kind:
-                columns = self._columns(kind)
-                loads = columns["load"] if "load" in names else np.array([_load_of(one) for one in columns["owner"]])
+            if has_requests(kind, names):
+                loads = loads_of(self._columns(kind))
                 found += [LoadRequests(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
         return found
 
@@ -139,9 +139,3 @@ class FactLookup:
         if kind not in self._read:
             self._read[kind] = read_columns(child(self._folder, f"{kind}.parquet"))
         return self._read[kind]
-
-
-def _load_of(owner: str) -> str:
-    """The load whose client has this name; empty for other owners."""
-    load, _, number = owner.rpartition("-")
-    return load if number.isdigit() and "@" not in load else ""

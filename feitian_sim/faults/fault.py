@@ -10,7 +10,15 @@ from pydantic import BeforeValidator, Field, PlainSerializer, model_validator
 from feitian_sim.faults.severity import Between
 from feitian_sim.faults.targets import select
 from feitian_sim.faults.trace_formats import TraceConfig
-from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Stream, StrictModel, written
+from feitian_sim.kernel import (
+    Duration,
+    DurationDistribution,
+    Frequency,
+    IntervalDistribution,
+    Stream,
+    StrictModel,
+    written,
+)
 
 if TYPE_CHECKING:
     from feitian_sim.faults.cluster_names import Places
@@ -97,7 +105,7 @@ class Fault(StrictModel):
         default=None,
         description="Trigger: failures of each target per time in service, exponential: 4%/year, 2/day.",
     )
-    distribution: DurationDistribution | None = Field(
+    distribution: IntervalDistribution | None = Field(
         default=None, description="Trigger: the time in service of each target between failures."
     )
     together: bool = Field(

@@ -10,7 +10,7 @@ model; every number is in the scenario; what happens is a fact.
 
 from feitian_sim.kernel.config_types import Bandwidth, Duration, Frequency, Ratio, Size, StrictModel, policy_from, written
 from feitian_sim.kernel.disk_contents import DiskContents
-from feitian_sim.kernel.distributions import Distribution, DurationDistribution, SizeDistribution
+from feitian_sim.kernel.distributions import Distribution, DurationDistribution, IntervalDistribution, SizeDistribution
 from feitian_sim.kernel.errors import (
     EnvironmentRefusal,
     FeitianError,
@@ -66,6 +66,7 @@ __all__ = [
     "FactTables",
     "FeitianError",
     "Frequency",
+    "IntervalDistribution",
     "InvariantError",
     "LoadComplete",
     "MissingDataError",

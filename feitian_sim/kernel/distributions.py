@@ -14,7 +14,7 @@ from typing import Annotated, Any, Generic, Literal, TypeVar
 
 import numpy as np
 import numpy.typing as npt
-from pydantic import BeforeValidator, Discriminator, Field, PlainSerializer, Tag, model_validator
+from pydantic import AfterValidator, BeforeValidator, Discriminator, Field, PlainSerializer, Tag, model_validator
 
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.kernel.config_types import Duration, Frequency, Size, StrictModel
@@ -26,6 +26,7 @@ FloatArray = npt.NDArray[np.float64]
 IntArray = npt.NDArray[np.int64]
 Q = TypeVar("Q", bound=int)
 _BISECTIONS = 50
+_NEARLY_ALL = 0.999
 
 
 class Distribution(StrictModel):
@@ -336,3 +337,13 @@ DurationDistribution = Annotated[
     _SHORTHAND,
     _PLAIN,
 ]
+
+
+def _advances_time(interval: Distribution) -> Distribution:
+    if interval.quantile(_NEARLY_ALL) < 1:
+        raise ValueError("an interval of 0s makes simulated time stand still: write a time above 0s, for example 10s")
+    return interval
+
+
+#: A :data:`DurationDistribution` of the time between repetitions. Single draws may be 0 ns, but not nearly all.
+IntervalDistribution = Annotated[DurationDistribution, AfterValidator(_advances_time)]

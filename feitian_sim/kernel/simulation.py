@@ -8,6 +8,7 @@ process. Events at one instant run by (time, priority, insertion), as in SimPy.
 from __future__ import annotations
 
 import gc
+import math
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -18,6 +19,8 @@ import simpy
 from simpy.core import EmptySchedule, StopSimulation
 from simpy.events import NORMAL, URGENT, Event, EventPriority
 
+from feitian_sim.kernel.errors import ScenarioError
+from feitian_sim.kernel.event_names import event_name
 from feitian_sim.kernel.event_queue import EventQueue
 from feitian_sim.kernel.event_trace import EventHash, EventRecorder, Note
 from feitian_sim.kernel.facts import Fact, FactBus, fact
@@ -26,6 +29,7 @@ from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.random_tie_queue import TieQueue
 from feitian_sim.kernel.timer import Timer
 from feitian_sim.kernel.unfinished import UnfinishedWork
+from feitian_sim.kernel.units import format_duration
 
 _Fields = ParamSpec("_Fields")
 C = TypeVar("C", bound=Callable[..., object])
@@ -95,6 +99,8 @@ class Simulation(simpy.Environment):
         self.final_probes: list[Callable[[], None]] = []
         #: Why the run ended before its time; empty if it did not (:meth:`end`).
         self.ended_because = ""
+        #: After so many events of one instant the run ends with a ScenarioError.
+        self.max_events_per_instant: float = math.inf
         #: Events processed so far.
         self.event_count = 0
         self._streams: dict[tuple[str, str, str], Stream] = {}
@@ -338,11 +344,21 @@ class Simulation(simpy.Environment):
                 events.relax(taken, skipped)
             instant_ns, at_instant = self.now, at_instant + taken - skipped if self.now == instant_ns else 0
             if at_instant >= _MANY_AT_AN_INSTANT:
-                self.trace(TimeStoodStill, at_instant)
-                at_instant = 0
+                self._time_stands_still(at_instant, callback, args)
             if most > 0:
                 # A cancelled timer does not count as an event.
                 most -= taken - skipped
+
+    def _time_stands_still(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
+        """Report that so many events have run at this instant. Raises ScenarioError beyond the limit."""
+        self.trace(TimeStoodStill, events)
+        if events >= self.max_events_per_instant:
+            # A timer or an event that has run no longer has its callbacks.
+            last = f", the last in {event_name(callback, args).handler}" if args is not None else ""
+            raise ScenarioError(
+                f"simulated time stands still at {format_duration(self.now)}: {events:,} events have run at this instant"
+                f"{last}. Something repeats without a delay: look for a pause, latency or cost of 0s, or a very high rate"
+            )
 
     def _leave_over(self, event: Event, callbacks: list[Any], stopper: Any) -> None:
         """The run stopped amid the callbacks of ``event``: the remaining ones come first when the run continues."""

@@ -56,6 +56,10 @@ class FactTables:
         """The kinds seen so far, sorted."""
         return tuple(sorted(self._tables))
 
+    def column_names(self, kind: str) -> tuple[str, ...]:
+        """The names of the columns of a kind that was seen, without building them."""
+        return ("time_s", *map(_column_name, self._tables[kind].names))
+
     def row(self, kind: str, number: int) -> dict[str, Any]:
         """The fields of one fact, by its place in the table of its kind."""
         table = self._tables[kind]

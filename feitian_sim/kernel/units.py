@@ -111,7 +111,10 @@ def parse_frequency(text: str) -> float:
         number = number / 100
     unit_ns = DURATION_UNITS[match["unit"]]
     # Multiplying and dividing by the same number can change the last bit of what format_frequency has written.
-    return number if unit_ns == SECOND else number * SECOND / unit_ns
+    per_s = number if unit_ns == SECOND else number * SECOND / unit_ns
+    if per_s > SECOND:
+        raise ValueError(f"{text!r} is more than once per nanosecond, so simulated time would stand still: lower it")
+    return per_s
 
 
 def parse_ratio(text: str) -> float:

@@ -6,16 +6,39 @@ same list, which has the unanswered requests as well as the answered ones.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from dataclasses import dataclass
 
 import numpy as np
 
+from feitian_sim.kernel import Unfinished
 from feitian_sim.kernel.metric import AtLeast, Column, Durations, Floats, Tables
 
 #: A request that is in flight at the end of the run is overdue after this multiple of the median latency of its kind.
 #: Source: own assumption; far enough out that a healthy run has no such request.
 _OVERDUE_FACTOR = 10
+#: Entries of ``run.unfinished`` that are not requests: the pause of a client, and a lock that is held.
+NOT_REQUESTS = ("", "hold")
+
+
+def has_requests(kind: str, columns: Collection[str]) -> bool:
+    """Whether the facts of this kind, which have these columns, report the ends of requests of loads."""
+    return "start_s" in columns and ("load" in columns or "owner" in columns) and kind != Unfinished.kind
+
+
+def loads_of(columns: Mapping[str, Column]) -> Column:
+    """The load of each request: its ``load``, or the one that its ``owner`` is named after, as ``pages-7`` is."""
+    if "load" in columns:
+        return columns["load"]
+    owners = columns["owner"].tolist()
+    loads = {owner: _load_of(owner) for owner in dict.fromkeys(owners)}
+    return np.array([loads[owner] for owner in owners])
+
+
+def _load_of(owner: str) -> str:
+    """The load whose client has this name; empty for other owners."""
+    load, _, number = owner.rpartition("-")
+    return load if number.isdigit() and "@" not in load else ""
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,21 +30,33 @@ from feitian_sim.scenario.check_section import check_is_possible
 from feitian_sim.scenario.database_checks import databases_are_possible, loads_have_databases
 from feitian_sim.scenario.dayu_checks import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
 from feitian_sim.scenario.expectations import parse_expectation
-from feitian_sim.scenario.fuxi_checks import fuxi_is_possible, jobs_fit_a_machine, packages_are_somewhere
+from feitian_sim.scenario.fuxi_checks import (
+    fuxi_is_possible,
+    jobs_fit_a_machine,
+    packages_are_somewhere,
+    service_workers_fit_a_machine,
+)
 from feitian_sim.scenario.ineffective_options import (
     builtin_rebalancer,
     options_have_an_effect,
     replicas_are_not_overridden,
 )
-from feitian_sim.scenario.instance_checks import hosts_are_machines, images_fit_on_disks, instances_are_possible
+from feitian_sim.scenario.instance_checks import (
+    hosts_are_machines,
+    images_fit_on_disks,
+    instances_are_possible,
+    instances_have_quota_and_room,
+    service_instances_fit_a_host,
+)
 from feitian_sim.scenario.member_checks import members_can_change
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.object_checks import objects_are_possible
+from feitian_sim.scenario.object_checks import initial_data_fits, objects_are_possible
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.problems import KeyPath, Problem, shortened
 from feitian_sim.scenario.query_checks import loads_have_projects, projects_have_groups
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
+from feitian_sim.scenario.size_checks import drawn_sizes_are_within_limits, sizes_are_within_limits
 from feitian_sim.scenario.stall_checks import (
     first_machines_hold_replicas,
     groups_admit,
@@ -55,6 +67,7 @@ from feitian_sim.scenario.stall_checks import (
     services_fit,
 )
 from feitian_sim.scenario.table_checks import loads_fit_tables, records_have_files, workers_have_room
+from feitian_sim.scenario.time_checks import times_are_long_enough
 from feitian_sim.workloads.block_history_config import BlockHistoryLoad
 from feitian_sim.workloads.history_config import FileHistoryLoad
 from feitian_sim.workloads.online_config import OnlineLoad
@@ -540,12 +553,15 @@ CHECKS: tuple[Check, ...] = (
     classes_have_an_effect,
     recorded_files_fit_a_chunk,
     blocks_divide_chunks,
+    sizes_are_within_limits,
+    times_are_long_enough,
     fault_names_are_unique,
     targets_exist,
     operations_make_sense,
     members_can_change,
     fuxi_is_possible,
     jobs_fit_a_machine,
+    service_workers_fit_a_machine,
     packages_are_somewhere,
     records_have_files,
     loads_fit_tables,
@@ -554,6 +570,8 @@ CHECKS: tuple[Check, ...] = (
     hosts_are_machines,
     images_fit_on_disks,
     instances_are_possible,
+    service_instances_fit_a_host,
+    initial_data_fits,
     databases_are_possible,
     loads_have_databases,
     applications_are_possible,
@@ -579,6 +597,8 @@ WARNINGS: tuple[Check, ...] = (
     masters_leave_room,
     groups_have_room,
     services_fit,
+    instances_have_quota_and_room,
+    drawn_sizes_are_within_limits,
     requests_begin_in_time,
     readers_have_files,
     first_machines_hold_replicas,

@@ -72,6 +72,31 @@ def jobs_fit_a_machine(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem((*path, "service", "roles", name, "resources", *_key_of(resource)), message)
 
 
+def service_workers(draft: Draft) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
+    """The workers that services get from Fuxi: the key of their resources, the service, and the amounts of one."""
+    scenario = draft.scenario
+    if scenario.ots is not None and draft.sound(("ots",)):
+        yield ("ots", "resources"), "ots", scenario.ots.resources.amounts()
+    if scenario.ecs is not None and draft.sound(("ecs",)):
+        yield ("ecs", "hosts", "resources"), "ecs", scenario.ecs.hosts.resources_in(scenario.cluster).amounts()
+    if scenario.odps is not None and draft.sound(("odps",)):
+        yield ("odps", "worker"), "odps", scenario.odps.worker.amounts()
+
+
+def service_workers_fit_a_machine(draft: Draft) -> Iterator[Problem]:
+    """A worker of each service fits on a machine."""
+    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    if fuxi is None or not draft.sound(("fuxi",), ("cluster",)):
+        return
+    fuxi = fuxi.in_cluster(cluster)
+    there = [capacity for capacity, _ in offers(fuxi, cluster)]
+    for path, service, amounts in service_workers(draft):
+        for resource, message in _too_large(amounts, there, fuxi.resources.dimensions):
+            # The checks of OTS and ECS count the workers that have room, which covers the physical resources.
+            if service == "odps" or resource not in fuxi.resources.dimensions.names:
+                yield draft.problem((*path, *_key_of(resource)), message)
+
+
 def amounts_of_shape(job: Any) -> dict[str, int]:
     """The resources of each worker of a job that is described by its shape; empty for other jobs."""
     return {CPU: max(1, round(job.cpu * MILLICORES)), MEMORY: job.memory} if hasattr(job, "cpu") else {}
@@ -95,6 +120,9 @@ def _too_large(asked: Mapping[str, int], there: Sequence[Vector], dimensions: Di
         if amount > most:
             is_refused = True
             yield resource, _too_much(resource, amount, most)
+        elif place < 0:
+            is_refused = True
+            yield resource, f"there is no resource {resource!r}: see fuxi.resources.virtual"
     if not is_refused and not any(fits(dimensions.vector(asked), capacity) for capacity in there):
         yield next(iter(asked)), "no kind of machine offers all that a worker needs, though each resource is on some"
 

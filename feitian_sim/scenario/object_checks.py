@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.scenario.problems import Problem
+from feitian_sim.scenario.problems import KeyPath, Problem
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.names import check_bucket_name
 from feitian_sim.workloads.object_config import ObjectsLoad, ObjectTraceLoad
@@ -45,3 +45,30 @@ def objects_are_possible(draft: Draft) -> Iterator[Problem]:
                         f"the load has {parts:,} objects or parts of objects, and at most {_MAX_PARTS:,} can be "
                         "preloaded: use fewer objects, or a larger oss.client.part",
                     )
+
+
+def initial_data_fits(draft: Draft) -> Iterator[Problem]:
+    """The disks hold the dataset, the objects of loads and the images together; other checks take each alone."""
+    scenario, pangu = draft.scenario, draft.scenario.pangu
+    if pangu is None or not draft.sound(("pangu",), ("cluster",), ("ecs",)):
+        return
+    capacity_bytes = scenario.cluster.capacity_bytes
+    sizes: list[tuple[KeyPath, int]] = [
+        ((*path, "size"), int(load.buckets * load.objects * load.size.expected()) * pangu.replicas)
+        for path, load in draft.items("load")
+        if isinstance(load, ObjectsLoad) and load.file is None
+    ]
+    stored_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count if pangu.dataset else 0
+    if max((stored_bytes, *(size for _, size in sizes))) > capacity_bytes:
+        return
+    images = scenario.ecs.images if scenario.ecs is not None else {}
+    sizes += [(("ecs", "images", name, "size"), image.size * pangu.replicas) for name, image in images.items()]
+    for path, size_bytes in sizes:
+        stored_bytes += size_bytes
+        if stored_bytes > capacity_bytes:
+            yield draft.problem(
+                path,
+                f"pangu.dataset, the objects of loads and ecs.images need at least {rounded_size(stored_bytes)} with "
+                f"their replicas, and the disks hold {rounded_size(capacity_bytes)}: add disks, or store less",
+            )
+            return

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, NamedTuple
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.job.description import JobDescription
@@ -11,7 +11,7 @@ from feitian_sim.fuxi.resources import Vector, fits
 from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.operations.rules import machines_at_first
-from feitian_sim.scenario.fuxi_checks import amounts_of_shape, offers
+from feitian_sim.scenario.fuxi_checks import amounts_of_shape, offers, service_workers
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.policy_choice import wants_racks
 from feitian_sim.scenario.problems import KeyPath, Problem, shortened
@@ -95,18 +95,17 @@ def groups_admit(draft: Draft) -> Iterator[Problem]:
     if fuxi is None or not _is_sound(draft):
         return
     groups = {group.name: group for group in fuxi.schedule.groups or (QuotaGroupConfig(name=DEFAULT),)}
-    for path, load in draft.items("load"):
-        for where, one, _ in _asking(draft, path, load):
-            name = _group_of(one, groups)
-            if not name:
-                message = f"no quota group admits user {one.user!r}: see fuxi.schedule.groups"
-            elif name not in groups:
-                message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
-            elif not _admits(groups[name], one.user):
-                message = f"user {one.user!r} is not among the users of quota group {name!r}"
-            else:
-                continue
-            yield draft.problem(where, f"would be refused: {message}")
+    for where, one, _ in _applications(draft):
+        name = _group_of(one, groups)
+        if not name:
+            message = f"no quota group admits user {one.user!r}: see fuxi.schedule.groups"
+        elif name not in groups:
+            message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
+        elif not _admits(groups[name], one.user):
+            message = f"user {one.user!r} is not among the users of quota group {name!r}"
+        else:
+            continue
+        yield draft.problem(where, f"would be refused: {message}")
 
 
 def groups_have_room(draft: Draft) -> Iterator[Problem]:
@@ -116,13 +115,12 @@ def groups_have_room(draft: Draft) -> Iterator[Problem]:
         return
     groups = {group.name: group for group in fuxi.schedule.groups}
     total = _together(offers(fuxi, cluster))
-    for path, load in draft.items("load"):
-        for where, one, workers in _asking(draft, path, load):
-            name = _group_of(one, groups)
-            most = tuple(int(amount * groups[name].maximum) for amount in total)
-            if not all(fits(vector, most) for vector in (fuxi.master_unit, *workers)):
-                share = f"{groups[name].maximum:.3g} of the cluster"
-                yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
+    for where, one, workers in _applications(draft):
+        name = _group_of(one, groups)
+        most = tuple(int(amount * groups[name].maximum) for amount in total)
+        if not all(fits(vector, most) for vector in (fuxi.master_unit, *workers)):
+            share = f"{groups[name].maximum:.3g} of the cluster"
+            yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
 
 
 def _group_of(one: Any, groups: Mapping[str, QuotaGroupConfig]) -> str:
@@ -139,6 +137,32 @@ def _together(offered: Sequence[tuple[Vector, int]]) -> list[int]:
 
 def _admits(group: QuotaGroupConfig, user: str) -> bool:
     return not group.users or user in group.users
+
+
+class _Submitter(NamedTuple):
+    """A service as an application of Fuxi: it submits under its own name."""
+
+    user: str
+    group: str = ""
+
+
+def _applications(draft: Draft) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Each application of the loads and of the services, in the form of :func:`_asking`."""
+    for path, load in draft.items("load"):
+        yield from _asking(draft, path, load)
+    fuxi, odps = _fuxi(draft), draft.scenario.odps
+    assert fuxi is not None, "applications are checked where there is Fuxi"
+    dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
+    for path, service, amounts in service_workers(draft):
+        workers = [dimensions.vector(amounts)] if all(name in dimensions.names for name in amounts) else []
+        if service != "odps" or odps is None:
+            yield path[:1], _Submitter(service), workers
+            continue
+        used = [load.project for _, load in draft.items("load") if load.kind == "odps-queries"]
+        for name, project in odps.projects.items():
+            # projects_have_groups reports a group that does not exist.
+            if name in used and (not project.group or project.group in groups):
+                yield ("odps", "projects", name, "group"), _Submitter(service, project.group or ""), workers
 
 
 def _asking(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:

@@ -50,7 +50,7 @@ def workers_have_room(draft: Draft) -> Iterator[Problem]:
     try:
         wanted = resources.dimensions.vector(ots.resources.amounts())
     except KeyError:
-        # Fuxi says which resource the cell does not have.
+        # service_workers_fit_a_machine reports the resource that the cell does not have.
         return
     room = 0
     for kind in cluster.kinds:

@@ -51,6 +51,7 @@ from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.early_stop import evidence
 from feitian_sim.scenario.inspection import Inspections
 from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.load_warnings import load_warnings
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import blaming
@@ -59,6 +60,10 @@ from feitian_sim.scenario.roles import bare_machines, machines_added_later, role
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.warmup import found_warmup_s, sample_times_ns
 from feitian_sim.workloads import wiring as workloads
+
+#: Time stands still after so many events of one instant, plus so many for each machine, disk and client, which may all
+#: act at once. Source: own assumption; five times the limit of the invariant G8, and some seconds of wall time.
+_EVENTS_PER_INSTANT, _EVENTS_PER_ACTOR = 1_000_000, 100
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,12 +79,15 @@ class Ran:
     ended_because: str = ""
     #: What of the scenario had no effect, in sentences.
     left_out: tuple[str, ...] = ()
+    #: The configurations of the loads that ran.
+    loads: Sequence[Any] = ()
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """Warnings for the user: why it ended early, and jobs and services that had stopped making progress."""
+        """Warnings for the user: why it ended early, work that had stalled, and loads that completed nothing."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
-        return (*self.left_out, *filter(None, [early]), *in_words(self.tables))
+        of_loads = load_warnings(self.loads, self.facts, self.tables)
+        return (*self.left_out, *filter(None, [early]), *in_words(self.tables), *of_loads)
 
     @property
     def metrics(self) -> dict[str, float]:
@@ -93,7 +101,7 @@ def _simulation(
 ) -> Simulation:
     ties = scenario.check is not None and bool(scenario.check.ties)
     simulation = Simulation if causes is None else partial(CausalSimulation, causes)
-    return simulation(
+    sim = simulation(
         scenario.seed,
         run,
         event_hash=event_hash,
@@ -102,6 +110,11 @@ def _simulation(
         # A checked scenario runs under many seeds. With the same keys in each, signatures are computed only once.
         common_secrets=scenario.check is not None,
     )
+    cluster = scenario.cluster
+    clients = sum(getattr(load, "clients", None) or 0 for load in scenario.load)
+    actors = cluster.server_count + cluster.disk_count + clients
+    sim.max_events_per_instant = _EVENTS_PER_INSTANT + _EVENTS_PER_ACTOR * actors
+    return sim
 
 
 class Platform:
@@ -265,7 +278,8 @@ class Platform:
                 for found in resolved(subsystem.stalled)(tables):
                     self.sim.emit(found)
         digests = self.sim.facts.digest(), self.sim.event_digest()
-        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out)
+        loads = scenario.load if self.loads else ()
+        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads)
 
     def simulate(self) -> None:
         """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""
@@ -399,7 +413,10 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
         parts += ("operations",)
     if scenario.has_renewals:
         parts += ("renewals",)
-    return Checker(scenario.check, facts, parts, [invariant for one in there for invariant in one.invariants])
+    check = scenario.check
+    if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
+        check = check.model_copy(update={"budget": check.budget.model_copy(update={"replicas": scenario.pangu.replicas})})
+    return Checker(check, facts, parts, [invariant for one in there for invariant in one.invariants])
 
 
 def build(

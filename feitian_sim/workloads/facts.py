@@ -22,6 +22,15 @@ class RequestEnded(Fact):
     load: str
     start_ns: int
     ok: bool
+    error: str = ""
+
+
+@fact("workloads.not_started", canonical=False)
+class NotStarted(Fact):
+    """At the end of a run, a load was still waiting for ``service`` to become ready."""
+
+    load: str
+    service: str
 
 
 @fact("workloads.account")

@@ -71,6 +71,6 @@ class FlowReplay:
             self.failed += 1
             unfinished.end(number)
             self._sim.emit(FlowFailed(row.id, src.name, dst.name, reason))
-            self._sim.emit(RequestEnded(self.name, start_ns, ok=False))
+            self._sim.emit(RequestEnded(self.name, start_ns, ok=False, error=reason))
 
         self._network.transfer(src, dst, row.size_bytes, owner=self._owner, on_done=done, on_fail=fail)

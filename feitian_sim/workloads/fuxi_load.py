@@ -81,7 +81,7 @@ class Submissions:
         if not isinstance(answer, Submitted):
             self.refused += 1
             self._sim.emit(JobRefused(self._name, app, str(answer)))
-            self._sim.emit(RequestEnded(self._name, since_ns, ok=False))
+            self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
             self._sim.call_later(_BREATH_NS, ended, False)
             return
         self._kept[app] = since_ns
@@ -96,7 +96,8 @@ class Submissions:
 
     def _ended(self, app: str, ended: Ended, status: object) -> None:
         ok = isinstance(status, Status) and status.state == "finished"
-        self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok))
+        error = "" if ok else (status.why or status.state) if isinstance(status, Status) else str(status)
+        self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok, error))
         if ok:
             self.finished += 1
         else:

@@ -8,7 +8,15 @@ from typing import Any, Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, DurationDistribution, Size, SizeDistribution, StrictModel, written
+from feitian_sim.kernel import (
+    Duration,
+    DurationDistribution,
+    IntervalDistribution,
+    Size,
+    SizeDistribution,
+    StrictModel,
+    written,
+)
 from feitian_sim.workloads.paced_config import Load, weight
 
 
@@ -96,7 +104,7 @@ class LogHistoryLoad(Load):
     think: DurationDistribution = Field(
         default=written("10ms"), description="Pause before the next append after one has ended; default 10ms."
     )
-    keep: DurationDistribution = Field(
+    keep: IntervalDistribution = Field(
         default=written("1s"), description="Time after which the next client takes a log over; default 1s."
     )
     stop: Duration = Field(

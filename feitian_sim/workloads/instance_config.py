@@ -7,7 +7,7 @@ from typing import Any, Literal
 
 from pydantic import Field, field_validator
 
-from feitian_sim.kernel import Duration, DurationDistribution, Ratio, StrictModel, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, StrictModel, written
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 from feitian_sim.workloads.traces import INSTANCE_FORMATS
 
@@ -73,7 +73,7 @@ class InstancesLoad(PacedLoad):
     changes: InstanceChanges = Field(
         default_factory=InstanceChanges, description="What users do with an instance meanwhile; default nothing."
     )
-    change_every: DurationDistribution = Field(
+    change_every: IntervalDistribution = Field(
         default=written("1m"), description="Time between two changes of an instance, in time units; default 1m."
     )
 

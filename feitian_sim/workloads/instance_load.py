@@ -18,6 +18,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.fuxi_load import tell_account
 from feitian_sim.workloads.instance_config import InstancesLoad, InstanceTraceLoad
 from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
 
@@ -60,7 +61,8 @@ class InstanceUsers:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._cell.when_ready, self._pace.start)
+        start = awaiting(self._sim, self.name, "ECS", self._pace.start)
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
@@ -194,7 +196,8 @@ class InstanceTrace:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         tell_account(self._sim, self.name, self._account)
-        self._sim.call_at(self.config.start, self._cell.when_ready, lambda: self._next(0, self._sim.now))
+        start = awaiting(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _next(self, number: int, start_ns: int) -> None:
         """Wait for the next arrival: only one is in the queue of events."""

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, DurationDistribution, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
 from feitian_sim.workloads.paced_config import Load
 
 
@@ -27,7 +27,7 @@ class LockLoad(Load):
         "units; default 100ms. Source: chosen, so that a resource is used several times while its lock is "
         "held.",
     )
-    pause_every: DurationDistribution | None = Field(
+    pause_every: IntervalDistribution | None = Field(
         default=None,
         description="Time between two pauses of a client's process, such as long garbage collections. Default: no "
         "pauses.",

@@ -6,7 +6,7 @@ from typing import Literal
 
 from pydantic import Field
 
-from feitian_sim.kernel import Duration, DurationDistribution, written
+from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
 from feitian_sim.workloads.paced_config import Load
 
 
@@ -15,7 +15,7 @@ class MaintenanceLoad(Load):
 
     kind: Literal["maintenance"]
     role: Literal["ecs.host", "rds.agent", "ace.router"] = Field(description="The role whose processes are drawn.")
-    think: DurationDistribution = Field(description="Pause before each process, in time units.")
+    think: IntervalDistribution = Field(description="Pause before each process, in time units.")
     lasts: DurationDistribution = Field(
         default=written("0s"), description="Time from when a process is vacated to its restart; default 0s."
     )

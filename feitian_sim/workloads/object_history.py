@@ -28,6 +28,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_config import ObjectHistoryLoad
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.pangu_interface import Steps
+from feitian_sim.workloads.readiness import awaiting
 
 #: Pause before the bucket is asked for again.
 _AGAIN_NS = 100 * MILLISECOND
@@ -65,7 +66,8 @@ class ObjectHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._cell.when_ready, lambda: self._sim.process(self._begin()))
+        start = awaiting(self._sim, self.name, "OSS", lambda: self._sim.process(self._begin()))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _begin(self) -> Steps:
         """Create the bucket, let the clients begin, and perhaps delete all in the end."""

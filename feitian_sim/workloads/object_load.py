@@ -33,6 +33,7 @@ from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRea
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.object_config import ObjectsLoad, ObjectTraceLoad
 from feitian_sim.workloads.object_requests import ObjectRequest, RequestLog, RequestSource, source_of
+from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import outside_the_run
 
 Steps = Generator[Any, Any, Any]
@@ -104,7 +105,8 @@ class ObjectProcesses:
             self._sim.emit(MixRead(self._name, account.rows, account.kept))
             for why, rows in sorted(account.dropped.items()):
                 self._sim.emit(MixDropped(self._name, why, rows))
-        self._cell.when_ready(lambda: self._sim.process(self._prepare(then)))
+        start = awaiting(self._sim, self._name, "OSS", lambda: self._sim.process(self._prepare(then)))
+        self._cell.when_ready(start)
 
     def _prepare(self, then: Any) -> Steps:
         for bucket in self._missing:

@@ -17,6 +17,7 @@ from feitian_sim.services.odps.wiring import OdpsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.odps_config import OdpsQueriesLoad
+from feitian_sim.workloads.readiness import awaiting
 
 _USER = "odps-queries"
 _NAME = re.compile(r"--\s*name:\s*(\S+)")
@@ -102,7 +103,8 @@ class QueryClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._cell.when_ready, self._pace.start)
+        start = awaiting(self._sim, self.name, "ODPS", self._pace.start)
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

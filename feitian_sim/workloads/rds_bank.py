@@ -21,6 +21,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
 from feitian_sim.workloads.rds_config import RdsBankLoad
 from feitian_sim.workloads.rds_load import database_named
+from feitian_sim.workloads.readiness import awaiting
 
 Steps = Generator[Any, Any, Any]
 
@@ -55,7 +56,8 @@ class BankClients:
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         cell = self._context.cell(RdsCell)
-        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, self._begin)
+        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._begin)
+        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def _begin(self) -> None:
         if not self._is_restored and self._sim.facts.wants(Invoked):

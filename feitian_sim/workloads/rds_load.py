@@ -20,6 +20,7 @@ from feitian_sim.workloads.facts import MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.rds_config import RdsOltpLoad
 from feitian_sim.workloads.rds_mixes import SHAPES, TPCC, read_mix
+from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.tpcc import WAITS, Terminal
 from feitian_sim.workloads.traces.account import TraceAccount
 
@@ -80,7 +81,8 @@ class OltpClients:
             for why, rows in sorted(self._account.dropped.items()):
                 self._sim.emit(MixDropped(self.name, why, rows))
         cell = self._context.cell(RdsCell)
-        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, self._pace.start)
+        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._pace.start)
+        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

@@ -20,6 +20,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_config import TableHistoryLoad
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.pangu_interface import Steps
+from feitian_sim.workloads.readiness import awaiting
 
 _USER = "history"
 #: Operations that change nothing.
@@ -50,7 +51,8 @@ class TableHistory(HistoryOfSteps):
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._cell.when_ready(lambda: self._sim.process(self._begin()))
+        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._begin()))
+        self._cell.when_ready(start)
 
     def _begin(self) -> Steps:
         """Create the table, then let the clients begin."""

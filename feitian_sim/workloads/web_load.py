@@ -20,6 +20,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import LoadAccount, OperationDropped
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.rate_curve import RateCurve, day_points, with_crowds
+from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.web_config import DayConfig, WebLoad
 
 _USER = "web"
@@ -83,7 +84,8 @@ class WebVisitors:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, self._begin)
+        start = awaiting(self._sim, self.name, f"application {self.config.application}", self._begin)
+        self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""

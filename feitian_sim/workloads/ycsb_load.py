@@ -15,15 +15,19 @@ from typing import Any
 from feitian_sim.kernel import ScenarioError, Simulation, Stream
 from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TIMEOUT, OtsError
-from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_name
+from feitian_sim.services.ots.keys import table_prefix
+from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_bytes, record_name
 from feitian_sim.services.ots.row_requests import Done, RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
+from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN
 from feitian_sim.services.ots.wiring import OtsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, Returned
 from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.record_choice import Ranges, RecordChooser
 from feitian_sim.workloads.ycsb_config import YcsbLoad, YcsbProperties, misfits, read_properties
 from feitian_sim.workloads.ycsb_facts import TableOperation, YcsbBegun
@@ -32,6 +36,8 @@ Steps = Generator[Any, Any, None]
 _USER = "ycsb"
 #: Records that are written at once before the first operation.
 _FILL_ROWS = 100
+#: Room for the headers of such a batch.
+_FILL_HEADER_BYTES = 1024
 
 
 class YcsbClients:
@@ -60,6 +66,11 @@ class YcsbClients:
         self._ops = tuple(op for op, share in of.proportions.items() if share)
         self._ends = tuple(accumulate(share for share in of.proportions.values() if share))
         self._fields = field_names(of.fieldcount)
+        # A batch of the initial records is one write, and one record of a log, which travels in one message.
+        chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.largest
+        batch_bytes = min(MOST_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
+        row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
+        self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))
         self._clients: list[TableClient] = [
             self._cell.client(endpoint) for endpoint in context.endpoints(self.name, config.processes, _USER)
         ]
@@ -92,7 +103,8 @@ class YcsbClients:
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
-        self._sim.call_at(self.config.start, self._cell.when_ready, lambda: self._sim.process(self._run()))
+        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._run()))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`."""
@@ -101,7 +113,7 @@ class YcsbClients:
     def _run(self) -> Steps:
         """Write the records if the table has none, then begin."""
         if not self._has_records:
-            firsts = iter(range(0, self._records, _FILL_ROWS))
+            firsts = iter(range(0, self._records, self._batch_rows))
             yield self._sim.all_of([self._sim.process(self._fill(client, firsts)) for client in self._clients])
         self._is_checked = self._sim.facts.wants(Invoked)
         written = 0 if self._has_records else self._records
@@ -111,7 +123,7 @@ class YcsbClients:
     def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
         client.rows.is_internal = True
         for first in firsts:
-            names = [record_name(number) for number in range(first, min(first + _FILL_ROWS, self._records))]
+            names = [record_name(number) for number in range(first, min(first + self._batch_rows, self._records))]
             of = self._properties
             writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
             while writes:
@@ -120,7 +132,7 @@ class YcsbClients:
                     errors = yield from client.write_batch(self.config.table, writes)
                 except OtsError as error:
                     if error.code != TIMEOUT:
-                        raise
+                        raise ScenarioError(f"load {self.name}: its records cannot be written: {error}") from None
                 else:
                     writes = [write for write, code in zip(writes, errors, strict=True) if code == TIMEOUT]
         client.rows.is_internal = False

@@ -40,7 +40,8 @@ def test_jobs_whose_masters_fill_all_machines_are_stalled(tmp_path: Path) -> Non
     path = tmp_path / "stuck.yaml"
     path.write_text(scenario(1, "clients: 6"), encoding="utf-8")
     done = run(path, Options(output=tmp_path))
-    before, workers, masters = done.warnings
+    before, workers, masters, load = done.warnings
+    assert "completed nothing: its requests never ended" in load
     assert "no worker ever starts" in before
     assert workers.startswith("fuxi: 4 jobs had not moved for 9.9")
     assert "waiting for 1 core and 1GiB of memory, which no machine has free" in workers

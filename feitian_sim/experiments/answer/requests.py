@@ -14,9 +14,7 @@ import numpy.typing as npt
 
 from feitian_sim.experiments.fact_lookup import LoadRequests
 from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Tables, rows
-
-#: Entries of ``run.unfinished`` that are not requests: the pause of a client, and a lock that is held.
-_NOT_REQUESTS = ("", "hold")
+from feitian_sim.runtime.load_requests import NOT_REQUESTS
 
 
 @dataclass(frozen=True, slots=True)
@@ -104,7 +102,7 @@ def requests_of(tables: Tables, load: str, ended: Sequence[LoadRequests]) -> Req
         times_s = dropped["time_s"][np.char.endswith(dropped["why"].astype(str), "in flight")]
         parts.append((times_s, times_s, np.ones(len(times_s), dtype=bool)))
     if unfinished := rows(tables.columns("run.unfinished"), load=load):
-        is_request = ~np.isin(unfinished["what"].astype(str), _NOT_REQUESTS)
+        is_request = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
         start_s = np.repeat(unfinished["start_s"][is_request], unfinished["count"][is_request])
         parts.append((start_s, np.full(len(start_s), np.inf), np.zeros(len(start_s), dtype=bool)))
     if not any(len(part[0]) for part in parts):

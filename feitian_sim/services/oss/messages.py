@@ -9,6 +9,8 @@ from feitian_sim.services.oss.object_rows import Versioning
 #: Headers of a request or answer, and what a list has for each entry beside its name.
 _HEAD_BYTES = 512
 _ENTRY_BYTES = 200
+#: Parts of one upload.
+MOST_PARTS = 10_000
 
 
 @record

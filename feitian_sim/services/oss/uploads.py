@@ -41,7 +41,6 @@ from feitian_sim.services.ots.rows import Row
 
 Steps = Generator[Any, Any, Any]
 
-MOST_PARTS = 10_000
 _INITIATED, _STATE, _SINCE, _CHANGED = "initiated", "state", "since", "changed"
 _PART = "part_"
 #: States of an upload whose parts cannot change any more. The first is followed by a name for the request.
@@ -107,8 +106,8 @@ class Uploads:
 
     def put_part(self, asked: m.UploadPart) -> Generator[Any, Any, m.PartInfo]:
         """Upload a part, in place of one with the same number."""
-        if not 1 <= asked.number <= MOST_PARTS:
-            raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {MOST_PARTS}, not {asked.number}")
+        if not 1 <= asked.number <= m.MOST_PARTS:
+            raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MOST_PARTS}, not {asked.number}")
         bucket = yield from self._index.bucket(asked.bucket)
         key = key_in(bucket, asked.key)
         # Before the bytes are written.

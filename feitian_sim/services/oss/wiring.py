@@ -43,8 +43,6 @@ class OssCell:
             raise ScenarioError(
                 "oss.space.collect_after must be above ots.client.timeout: a write to the index could come later"
             )
-        if 4 * config.small > self._pangu.chunk_size_bytes:
-            raise ScenarioError("oss.small must not be above a quarter of pangu.chunk_size, the largest record of a log")
         self._names = NamedServers(context.cell(NuwaCell), SERVICE, config.session)
         #: The buckets and objects that exist at time 0.
         self.preloaded = preloaded or PreloadedObjects(config)
