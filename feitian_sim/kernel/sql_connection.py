@@ -4,6 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
+#: A statement that needs more memory fails, instead of the process. Source: the default memory of an ODPS worker.
+MEMORY_BYTES = 2 << 30
+
 
 def open_sql_connection() -> Any:
     """A new in-memory DuckDB connection that can read nothing but the tables that are registered with it.
@@ -17,11 +20,14 @@ def open_sql_connection() -> Any:
     connection = duckdb.connect(
         config={
             "threads": 1,
-            "enable_external_access": False,
+            "memory_limit": f"{MEMORY_BYTES}B",
             "autoinstall_known_extensions": False,
             "autoload_known_extensions": False,
         }
     )
+    # In this order: spilling to disk cannot be switched off once access to files is.
+    connection.execute("SET temp_directory = ''")
+    connection.execute("SET enable_external_access = false")
     connection.execute("SET TimeZone = 'UTC'")
     connection.execute("SET lock_configuration = true")
     return connection

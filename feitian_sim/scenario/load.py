@@ -28,6 +28,7 @@ from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.overrides import apply, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
 from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, in_order
+from feitian_sim.scenario.query_checks import statements_compile
 from feitian_sim.scenario.schema_walk import default_at
 from feitian_sim.scenario.source import parse
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
@@ -269,4 +270,5 @@ def _with_listed_machines(draft: Draft, base_dir: Path, folders: tuple[Path, ...
 
 def _warnings(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> tuple[Problem, ...]:
     found = [problem for check in WARNINGS for problem in check(draft)]
+    found += statements_compile(draft, base_dir, folders)
     return in_order([*found, *files_are_there(draft, base_dir, folders)])

@@ -1,8 +1,9 @@
-"""Checks of the section ``odps``: quota groups of projects, and the projects and tables of loads."""
+"""Checks of the section ``odps``: quota groups of projects, and the projects, tables and SQL of loads."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from pathlib import Path
 
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.problems import Problem, suggestion
@@ -19,6 +20,15 @@ def projects_have_groups(draft: Draft) -> Iterator[Problem]:
         if project.group and project.group not in groups:
             message = f"there is no quota group {project.group!r}{suggestion(project.group, groups)}"
             yield draft.problem(("odps", "projects", name, "group"), message)
+
+
+def statements_compile(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+    """Warning: a statement of a load does not compile. The run continues, and only that statement fails."""
+    if any(isinstance(load, OdpsQueriesLoad) for _, load in draft.items("load")):
+        # Importing the SQL compiler takes about half a second, which other scenarios should not pay.
+        from feitian_sim.scenario.sql_lint import lint_statements
+
+        yield from lint_statements(draft, base_dir, data_dirs)
 
 
 def loads_have_projects(draft: Draft) -> Iterator[Problem]:

@@ -10,11 +10,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.services.odps import errors
 from feitian_sim.services.odps.catalogue import ProjectCatalogue
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.map_reduce import MapReduceProgram, plan_of
-from feitian_sim.services.odps.sql import SqlError, parse, plan
+from feitian_sim.services.odps.sql import SqlError, compile_statement
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.stages import QueryPlan, TableInput
 from feitian_sim.services.odps.stored_table import StoredTable
@@ -65,7 +64,10 @@ class Compiler:
         if started is not None:
             statement, stages, own = started
         else:
-            statement, stages = self._parsed(text, catalogue)
+            try:
+                statement, stages = compile_statement(text, catalogue)
+            except SqlError as error:
+                raise OdpsError(error.code, str(error)) from None
         tables: dict[str, StoredTable] = {}
         for stage in stages.stages if stages is not None else ():
             for one in stage.inputs:
@@ -77,23 +79,3 @@ class Compiler:
                 self._known.pop(next(iter(self._known)))
             self._known[project, text] = compiled
         return compiled
-
-    def _parsed(self, text: str, catalogue: ProjectCatalogue) -> tuple[s.Statement, QueryPlan | None]:
-        """The statement of a text in SQL, and the stages of its query."""
-        try:
-            found = parse(text, catalogue)
-            if len(found) != 1:
-                raise OdpsError(errors.PARSE, f"one statement at a time is run, and here are {len(found)}")
-            query = query_of(found[0])
-            return found[0], plan(query, catalogue) if query is not None else None
-        except SqlError as error:
-            raise OdpsError(error.code, str(error)) from None
-
-
-def query_of(statement: s.Statement) -> s.Query | None:
-    """The query of a statement, if it has one."""
-    if isinstance(statement, s.Explain):
-        return query_of(statement.statement)
-    if isinstance(statement, s.Insert | s.CreateTable):
-        return statement.query
-    return statement if isinstance(statement, s.Query) else None

@@ -117,7 +117,7 @@ class Queries:
         self._tell_quota(project)
         compiled, config = self._compiled[query.id], self._parts.config
         assert compiled.plan is not None, "only a query runs as a job"
-        target = self._target(query, compiled)
+        target = self._target(compiled)
         last = compiled.plan.stages[-1]
         fixed = target.fixed if target is not None else ()
         committer = QueryCommitter(
@@ -146,12 +146,12 @@ class Queries:
         self._sim.emit(begun)
         self._fuxi.submit(job.name, "job", job, partial(self._submitted, query.id), group=config.projects[project].group)
 
-    def _target(self, query: Query, compiled: Compiled) -> Target | None:
+    def _target(self, compiled: Compiled) -> Target | None:
         """The table that a query writes to."""
         statement = compiled.statement
         if isinstance(statement, s.Insert):
-            stored = self._warehouse.find(query.project, statement.table)
-            assert stored is not None, "it was compiled with this table"
+            # The table may have been dropped while the query waited. Its commit then fails.
+            stored = compiled.used[statement.table]
             fixed = tuple(value for _, value in statement.partition or ())
             return Target(stored.table.columns, fixed, statement.dynamic)
         if isinstance(statement, s.CreateTable):
@@ -266,7 +266,7 @@ class Queries:
             table = table_of(query.project, statement, has_rows=compiled.has_rows)
             there: Mapping[tuple[str, ...], Partition] = {}
         else:
-            if stored is None or stored.table.columns != compiled.used[name].table.columns:
+            if stored is None or _layout(stored.table) != _layout(compiled.used[name].table):
                 raise OdpsError(errors.DDL, f"the table {name} has been dropped or changed meanwhile")
             table = stored.table
             there = {one.values: one for one in stored.partitions}
@@ -326,6 +326,10 @@ def _replaces_all_rows(statement: s.Statement, table: Table, partitions: Mapping
     """Whether the table has no other rows after the statement than those that it writes."""
     overwrites = isinstance(statement, s.Insert) and statement.overwrite and not table.partitioned_by
     return overwrites or not any(rows for partition in partitions.values() for _, _, rows in partition.files)
+
+
+def _layout(table: Table) -> tuple[object, ...]:
+    return table.columns, table.partitioned_by
 
 
 def _created(statement: s.Statement) -> s.CreateTable:

@@ -76,7 +76,7 @@ class JobBuilder:
                     skew = source.shuffle_skew if pattern == "shuffle" else source.output_skew
                     shares = (1.0,) if pattern == "broadcast" else instance_shares(skew, count) or (1 / count,)
                     taken += (source.bytes_estimate * np.array(shares)).astype(np.int64)
-            total = int(taken.sum())
+            total = sum(taken.tolist())
             mean_ns = compute_time_ns(self._config.costs, scanned // count, total // count)
             max_ns = compute_time_ns(self._config.costs, scanned // count, int(taken.max()))
             found[stage] = StageCost(count, scanned + total, mean_ns, max_ns)

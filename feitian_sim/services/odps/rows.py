@@ -5,6 +5,7 @@ from __future__ import annotations
 import csv
 import io
 from collections.abc import Sequence
+from math import isfinite
 
 import pyarrow as pa
 import pyarrow.compute as pc
@@ -90,6 +91,8 @@ def figures_of(table: pa.Table) -> tuple[ColumnFigures, ...]:
         elif pa.types.is_integer(kind) or pa.types.is_floating(kind) or pa.types.is_decimal(kind):
             bounds = pc.min_max(column).as_py()
             low, high = (None if bounds[end] is None else float(bounds[end]) for end in ("min", "max"))
+            if low is not None and high is not None and not isfinite(high - low):
+                low = high = None
         distinct = None if pa.types.is_nested(kind) else float(pc.count_distinct(column).as_py())
         found.append((name, distinct, column_bytes(column) / rows, column.null_count / rows, low, high))
     return tuple(found)

@@ -21,7 +21,7 @@ from feitian_sim.kernel import SimulatedError, record
 from feitian_sim.services.odps.config import CostConfig
 from feitian_sim.services.odps.rows import Rows
 from feitian_sim.services.odps.sql.engine import run_stage
-from feitian_sim.services.odps.sql.errors import SqlError
+from feitian_sim.services.odps.sql.errors import SqlError, internal_error
 from feitian_sim.services.odps.sql.skew import instance_shares
 from feitian_sim.services.odps.sql.stages import Stage, StageInput, TableInput
 from feitian_sim.services.odps.sql.types import arrow_type
@@ -108,17 +108,24 @@ class DataStage(SizedStage):
         self._target = target
 
     def run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
-        """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`."""
+        """See :class:`~feitian_sim.fuxi.job.data_program.DataProgram`. An error fails the instance, not the run."""
+        try:
+            return self._run(instance, files, taken)
+        except SimulatedError:
+            raise
+        except SqlError as error:
+            raise SimulatedError(str(error)) from None
+        except Exception as error:
+            raise SimulatedError(str(internal_error(error))) from None
+
+    def _run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         relations: dict[str, pa.Table] = {}
         for one in self.stage.inputs:
             if isinstance(one, TableInput):
                 relations[one.name] = self._scanned(one, files)
             else:
                 relations[one.name] = self._taken(one, taken)
-        try:
-            table = run_stage(self.stage.sql, relations)
-        except SqlError as error:
-            raise SimulatedError(str(error)) from None
+        table = run_stage(self.stage.sql, relations)
         taken_bytes = sum(part.size_bytes for parts in taken.values() for part in parts)
         compute_ns = compute_time_ns(self._costs, self.read_bytes(instance), taken_bytes)
         if self._target is None:
@@ -167,6 +174,9 @@ class DataStage(SizedStage):
         if not target.dynamic:
             return DataOutput(compute_ns, Rows(rows), ((file_name(target.fixed), Rows(rows)),))
         keys = pa.table([column.cast(pa.string()) for column in table.columns[own:]], names=list(target.dynamic))
+        for name in target.dynamic:
+            if keys.column(name).null_count:
+                raise SimulatedError(f"a row has NULL for the partition column {name}")
         files: list[tuple[str, Rows]] = []
         for key in (
             keys.group_by(list(target.dynamic))

@@ -14,12 +14,17 @@ from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.explain import explained
 from feitian_sim.services.odps.queries import Queries, QueryParts, table_of
+from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Query, partition_id
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.odps.warehouse import Warehouse
 
 Done = Callable[[], object]
+#: Maximum estimated output of a stage, in bytes. Source: sizes and times derived from it must fit into 64 bits.
+_MAX_STAGE_BYTES = 1e17
+#: Maximum output of an instance that runs by size, in bytes. Source: own assumption, a whole large disk.
+_MAX_INSTANCE_BYTES = 2e13
 
 
 class Statements:
@@ -58,6 +63,7 @@ class Statements:
         statement = compiled.statement
         if isinstance(statement, s.CreateTable) and self._is_there(asked, statement, call):
             return
+        _check_size(compiled, self._parts.builder)
         query = Query(asked.token, asked.project, asked.user, asked.text, self._sim.now)
         if compiled.plan is not None and not isinstance(statement, s.Explain):
             without = [name for name, stored in compiled.tables.items() if not stored.table.has_rows]
@@ -66,6 +72,12 @@ class Statements:
                     errors.NO_ROWS,
                     f"of {', '.join(without)} only statistics are known, so there is no answer: give the table a file, "
                     "or do not ask for answers",
+                )
+            if isinstance(statement, s.Insert) and statement.dynamic and without:
+                raise OdpsError(
+                    errors.NO_ROWS,
+                    f"of {', '.join(without)} only statistics are known, so the values of {', '.join(statement.dynamic)} "
+                    "are not: give the table a file, or give each partition column a value",
                 )
             self._queries.run(query, compiled, call)
             return
@@ -171,6 +183,24 @@ class Statements:
             return
         partitions = [replace(one, changed_ns=self._sim.now) for one in asked.partitions]
         self._warehouse.change("upload", asked.table, partitions, then=lambda: call.reply(m.Committed()))
+
+
+def _check_size(compiled: Compiled, builder: JobBuilder) -> None:
+    """Reject a query whose estimated output cannot be simulated, as that of a cross join of large tables."""
+    if compiled.plan is None:
+        return
+    writes_estimate = not compiled.has_rows and not isinstance(compiled.statement, s.Explain)
+    for stage in compiled.plan.stages:
+        max_bytes = _MAX_STAGE_BYTES
+        if writes_estimate and stage.bytes_estimate > _MAX_INSTANCE_BYTES:
+            instances = builder.instances(compiled.plan, compiled.tables)[stage.name]
+            max_bytes = min(max_bytes, instances * _MAX_INSTANCE_BYTES)
+        if stage.bytes_estimate > max_bytes:
+            raise OdpsError(
+                errors.SEMANTICS,
+                f"line 1, column 1: stage {stage.name} would write about {stage.bytes_estimate:.0e} bytes, and its "
+                f"maximum is {max_bytes:.0e}; is a join condition missing?",
+            )
 
 
 def _described(stored: StoredTable) -> tuple[tuple[str, ...], ...]:

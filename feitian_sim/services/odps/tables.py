@@ -16,7 +16,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.services.odps.config import ColumnStatisticsConfig, TableConfig
 from feitian_sim.services.odps.records import ColumnFigures, Table
 from feitian_sim.services.odps.rows import Rows, figures_of, value_width
-from feitian_sim.services.odps.sql import Column, SqlError, Tables, parse
+from feitian_sim.services.odps.sql import Column, SqlError, Tables, TableSchema, compile_statement
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.sql.types import arrow_type, type_name
 
@@ -65,23 +65,34 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
     return table, tuple(partitions)
 
 
+def first_schema(config: TableConfig, data_file: Callable[[str], Path]) -> TableSchema:
+    """The schema of a table of the scenario; its file is read only if ``columns`` is not given. Raises ScenarioError."""
+    columns = _columns(config)
+    if not columns and config.file is not None:
+        rows = _read(config, data_file(config.file), (), schema_only=True)
+        columns = tuple(Column(field.name, type_name(field.type)) for field in rows.schema)
+    by_name = {column.name: column for column in columns}
+    keys = tuple(by_name.pop(name.lower()) for name in config.partitioned_by if name.lower() in by_name)
+    return TableSchema(config.name.lower(), tuple(by_name.values()), keys)
+
+
 def _columns(config: TableConfig) -> tuple[Column, ...]:
     """The columns that the scenario gives."""
     if config.columns is None:
         return ()
     try:
-        (made,) = parse(f"CREATE TABLE {config.name} ({config.columns})", Tables({}))
+        made, _ = compile_statement(f"CREATE TABLE `{config.name}` ({config.columns})", Tables({}))
     except SqlError as error:
         raise ScenarioError(f"table {config.name}: its columns cannot be read: {error.message}") from None
     assert isinstance(made, s.CreateTable), "the text says CREATE TABLE"
     return made.schema.columns
 
 
-def _read(config: TableConfig, path: Path, given: tuple[Column, ...]) -> pa.Table:
+def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_only: bool = False) -> pa.Table:
     """The rows of a file, with names in lower case."""
     try:
         if path.suffix == ".parquet":
-            rows = pyarrow.parquet.read_table(path)
+            rows = pyarrow.parquet.read_schema(path).empty_table() if schema_only else pyarrow.parquet.read_table(path)
         else:
             types = {one.name: arrow_type(one.type) for one in given}
             rows = pyarrow.csv.read_csv(path, convert_options=pyarrow.csv.ConvertOptions(column_types=types))

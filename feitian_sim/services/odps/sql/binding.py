@@ -8,6 +8,7 @@ explicit sets. A query with LIMIT has one answer only: rows that are equal in it
 from __future__ import annotations
 
 from itertools import chain, product
+from math import prod
 from typing import TYPE_CHECKING, Any
 
 from sqlglot import exp
@@ -18,12 +19,15 @@ from sqlglot.optimizer.scope import traverse_scope
 from sqlglot.schema import MappingSchema
 
 from feitian_sim.services.odps.sql.dialect import MaxCompute
-from feitian_sim.services.odps.sql.errors import NO_TABLE, SqlError, refusal, suggestion
+from feitian_sim.services.odps.sql.errors import NO_TABLE, refusal, suggestion
 from feitian_sim.services.odps.sql.functions import RANDOM, for_engine
 from feitian_sim.services.odps.sql.rows import column
 
 if TYPE_CHECKING:
     from feitian_sim.services.odps.sql.catalogue import Catalogue
+
+#: Maximum number of grouping sets of one GROUP BY. Source: PostgreSQL.
+MAX_GROUPING_SETS = 4096
 
 
 def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
@@ -32,26 +36,26 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     Raises:
         SqlError: a table or a column is not there.
     """
-    query = query.copy()
-    if sample := query.find(exp.TableSample):
-        raise refusal("TABLESAMPLE is refused: a run must give the same answer again", sample)
+    written, query = query, _wrap_distributed_sets(query.copy())
     for select in list(query.find_all(exp.Select)):
         _unify_distribution(select)
+        _read_hints(select)
+        if (group := select.args.get("group")) and group.find(exp.Tuple):
+            group.set("expressions", [member for item in group.expressions for member in _members(item)])
         _write_out_semi_joins(select)
-        if hint := select.args.get("hint"):
-            hints = [h for h in hint.expressions if h.name.upper() in ("MAPJOIN", "BROADCAST", "BROADCASTJOIN")]
-            select.meta["mapjoin"] = tuple(table.name.lower() for h in hints for table in h.expressions)
-            select.set("hint", None)
     schema = _schema(query, catalogue)
+    _check_join_columns(query, schema)
     try:
-        bound = qualify(query, schema=schema, dialect=MaxCompute, validate_qualify_columns=False)
+        bound = qualify(
+            query, schema=schema, dialect=MaxCompute, validate_qualify_columns=False, allow_partial_qualification=True
+        )
+        _check_columns(bound, schema)
     except OptimizeError as error:
-        name = str(error).partition("Unknown column: ")[2]
-        if found := next((c for c in query.find_all(exp.Column) if name and c.name.lower() == name), None):
-            known = schema.column_names(_table_of(query, found.table), dialect=MaxCompute)
-            raise refusal(f"no column {name} in {found.table}{suggestion(name, known)}", found) from None
-        raise SqlError(str(error)) from None
-    _check_columns(bound, schema)
+        # sqlglot's messages end with the offending name or number.
+        name = str(error).rpartition(" ")[2]
+        nodes = (node for node in written.find_all(exp.Identifier, exp.Literal) if node.name.lower() == name)
+        aliases = {relation.alias_or_name.lower() for relation in written.find_all(exp.Table, exp.Subquery)} - {name}
+        raise refusal(f"{error}{suggestion(name, aliases)}", next(nodes, None)) from None
     _make_aliases_unique(bound)
     for select in bound.find_all(exp.Select):
         _name_outputs(select)
@@ -71,21 +75,65 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     return bound
 
 
+def _wrap_distributed_sets(query: exp.Query) -> exp.Query:
+    """Move DISTRIBUTE BY, CLUSTER BY and SORT BY of a set operation to a SELECT around it."""
+    for operation in list(query.find_all(exp.SetOperation)):
+        if any(operation.args.get(part) for part in ("distribute", "cluster", "sort")):
+            select = exp.select("*")
+            operation.replace(select)
+            for part in ("distribute", "cluster", "sort", "order", "limit", "offset", "with_"):
+                select.set(part, operation.args.pop(part, None))
+            select.from_(operation.subquery("_set", copy=False), copy=False)
+            query = select if operation is query else query
+    return query
+
+
+def _read_hints(select: exp.Select) -> None:
+    """Move the tables of MAPJOIN hints to the node's metadata."""
+    hint = select.args.get("hint")
+    if not hint:
+        return
+    known = [relation.alias_or_name.lower() for relation in select.find_all(exp.Table, exp.Subquery, exp.Values)]
+    names = tuple(table.name.lower() for call in hint.expressions for table in call.expressions)
+    for name in names:
+        if name not in known:
+            raise refusal(f"the hint names no table or alias {name}{suggestion(name, known)}", select)
+    select.meta["mapjoin"] = names
+    select.set("hint", None)
+
+
 def _unify_distribution(select: exp.Select) -> None:
-    """Rewrite CLUSTER BY as DISTRIBUTE BY, and drop SORT BY. A random key becomes a shuffle by all output columns."""
+    """Rewrite CLUSTER BY as DISTRIBUTE BY, and SORT BY as an ORDER BY that holds within each instance.
+
+    A random key becomes a shuffle by all output columns, or leaves the order open.
+    """
+    sort = select.args.get("sort") or select.args.get("cluster")
+    if sort and (keys := [key.copy() for key in sort.expressions if not key.find(*RANDOM)]):
+        ordered = [key if isinstance(key, exp.Ordered) else exp.Ordered(this=key, nulls_first=True) for key in keys]
+        select.set("order", exp.Order(expressions=ordered))
+        # With LIMIT, Hive merges the first rows of all instances in this order.
+        select.meta["sort_locally"] = not select.args.get("limit")
     clause = select.args.get("distribute") or select.args.get("cluster")
     for part in ("distribute", "cluster", "sort"):
         select.set(part, None)
     if clause and clause.find(*RANDOM):
+        if used := clause.find(exp.Column):
+            raise refusal("a distribution by rand() cannot also use columns", used)
         select.meta["distribute_evenly"] = True
     elif clause:
         keys = [key if isinstance(key, exp.Ordered) else exp.Ordered(this=key) for key in clause.expressions]
         select.set("distribute", exp.Distribute(expressions=keys))
 
 
-def _table_of(query: exp.Query, alias: str) -> exp.Table:
-    """The table that has this alias."""
-    return next(t for t in query.find_all(exp.Table) if t.alias_or_name.lower() == alias.lower())
+def _check_join_columns(query: exp.Query, schema: MappingSchema) -> None:
+    """Reject a name in USING that no relation of the query has, with the nearest name."""
+    for join in query.find_all(exp.Join):
+        for name in join.args.get("using") or ():
+            known = {c for table in query.find_all(exp.Table) for c in schema.column_names(table, dialect=MaxCompute)}
+            known |= {alias.alias.lower() for alias in query.find_all(exp.Alias)}
+            known |= {c.name.lower() for alias in query.find_all(exp.TableAlias) for c in alias.columns}
+            if name.name.lower() not in known:
+                raise refusal(f"no column {name.name} to join by{suggestion(name.name, known)}", name)
 
 
 def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
@@ -94,13 +142,11 @@ def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
     columns: dict[str, object] = {}
     for table in list(query.find_all(exp.Table)):
         name = ".".join(part.name for part in table.parts).lower()
-        if not isinstance(table.this, exp.Identifier):
-            raise refusal(f"a function gives no table: {table.this.sql(dialect=MaxCompute)}", table)
         found = catalogue.schema(name)
         if found is None and name in defined:
             continue
         if found is None:
-            raise refusal(f"no table {name}{suggestion(name, catalogue.names())}", table, NO_TABLE)
+            raise refusal(f"no table {name}{suggestion(name, {*catalogue.names(), *defined})}", table, NO_TABLE)
         if table.db:
             table.set("alias", table.args.get("alias") or exp.TableAlias(this=exp.to_identifier(table.name)))
             table.set("this", exp.to_identifier(name, quoted=True))
@@ -143,6 +189,8 @@ def _columns_of(source: Any, schema: MappingSchema) -> list[str]:
     if isinstance(source, exp.Table):
         return list(schema.column_names(source, dialect=MaxCompute))
     expression = getattr(source, "expression", None)
+    if isinstance(expression, exp.Lateral | exp.Values):
+        return expression.alias_column_names
     return list(expression.named_selects) if isinstance(expression, exp.Query) else []
 
 
@@ -199,12 +247,14 @@ def _write_out_sets(group: exp.Group) -> None:
             parts.append([list(chain(*members[:n])) for n in range(len(members), -1, -1)])
         elif isinstance(item, exp.Cube):
             members = [_members(e) for e in (item.expressions or plain)]
+            _check_set_count(2 ** len(members), group)
             kept = product((True, False), repeat=len(members))
             parts.append([list(chain(*(m for m, keep in zip(members, c, strict=True) if keep))) for c in kept])
         elif isinstance(item, exp.GroupingSets):
             parts.append([_members(e) for e in item.expressions])
     if not parts:
         return
+    _check_set_count(prod(map(len, parts)), group)
     # GROUP BY a, b WITH ROLLUP and GROUP BY a, b GROUPING SETS (…) name the columns of the sets before them.
     apart = all(isinstance(g, exp.Rollup | exp.Cube | exp.GroupingSets) for g in group.expressions) or any(
         group.args.get(kind) for kind in ("rollup", "cube", "grouping_sets")
@@ -216,6 +266,11 @@ def _write_out_sets(group: exp.Group) -> None:
             expressions=[exp.GroupingSets(expressions=[exp.Tuple(expressions=[e.copy() for e in s]) for s in unique])]
         )
     )
+
+
+def _check_set_count(count: int, group: exp.Group) -> None:
+    if count > MAX_GROUPING_SETS:
+        raise refusal(f"GROUP BY has {count} grouping sets; the maximum is {MAX_GROUPING_SETS}", group)
 
 
 def _members(item: exp.Expr) -> list[exp.Expr]:
@@ -251,7 +306,7 @@ def _order_windows(select: exp.Select) -> None:
             isinstance(inner, ORDERED) or (frame and str(frame.args.get("kind")).upper() == "ROWS")
         ):
             windows.append(window)
-    if not windows:
+    if not windows or not select.args.get("from_"):
         return
     group = select.args.get("group")
     own = {item.alias_or_name for item in (select.args["from_"].this, *(j.this for j in select.args.get("joins") or []))}

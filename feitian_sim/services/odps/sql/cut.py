@@ -9,7 +9,7 @@ data for which its result is right:
 * a correlated subquery: as a join of the query's rows with those of the subquery, by the keys that correlate them;
 * a grouping: partial values before the shuffle where the functions allow it;
 * DISTINCT and set operations: shuffled by all columns; windows: by their PARTITION BY;
-* DISTRIBUTE BY and CLUSTER BY: shuffled by their keys;
+* DISTRIBUTE BY and CLUSTER BY: shuffled by their keys; SORT BY: each instance sorts its own rows;
 * ORDER BY with LIMIT: each instance's first rows, then the first of these on one instance.
 
 What is none of these is computed on one instance, which gets all rows of the tables.
@@ -101,7 +101,7 @@ class _Cutter:
         """Write the stages of the query; the last one gives its answer."""
         outputs: dict[Expr, str] = {column(name): name for name in query.named_selects}
         rows, form = self._parts(query)
-        if form.order or form.limit is not None:
+        if (form.order and not query.meta.get("sort_locally")) or form.limit is not None:
             rows = self._first(rows, form, list(outputs))
         self.writer.end(
             self.writer.written(rows, outputs, form), rows, outputs, min(rows.count, form.limit or rows.count)
@@ -155,8 +155,6 @@ class _Cutter:
 
     def _plan_common(self, query: exp.Query, with_: exp.With) -> None:
         """Plan each common table expression; one that is used several times is computed once."""
-        if with_.recursive:
-            raise Unplanned
         for common in with_.expressions:
             uses = sum(table.name == common.alias for table in query.find_all(exp.Table))
             uses -= sum(table.name == common.alias for table in common.find_all(exp.Table))  # a table of that name

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
 from functools import cache
+from math import isfinite
 from typing import TYPE_CHECKING, Any
 
 import duckdb
 import pyarrow as pa
+import pyarrow.compute as pc
 
-from feitian_sim.kernel.sql_connection import open_sql_connection
+from feitian_sim.kernel.sql_connection import MEMORY_BYTES, open_sql_connection
 from feitian_sim.services.odps.sql.catalogue import Column, Tables, TableSchema
-from feitian_sim.services.odps.sql.errors import RUNTIME, SqlError
+from feitian_sim.services.odps.sql.errors import RUNTIME, SEMANTIC, SqlError, internal_error
 from feitian_sim.services.odps.sql.functions import MACROS
 from feitian_sim.services.odps.sql.types import for_engine, from_engine, type_name
 
@@ -41,12 +44,47 @@ def run_stage(sql: str, relations: Mapping[str, pa.Table]) -> pa.Table:
     for name, table in relations.items():
         connection.register(name, table)
     try:
-        return connection.sql(sql).to_arrow_table()
-    except duckdb.Error as error:
-        raise SqlError(str(error).partition("\n")[0], code=RUNTIME) from None
+        rows = _collect(connection.sql(sql).to_arrow_reader())
+    except (duckdb.Error, pa.ArrowException, OSError) as error:
+        # An error in a later batch of rows arrives through Arrow.
+        raise _engine_error(error, RUNTIME) from None
     finally:
-        for name in relations:
+        for name in relations if connection is _connection() else ():
             connection.unregister(name)
+    _check_dates(rows)
+    return rows
+
+
+def _collect(reader: pa.RecordBatchReader) -> pa.Table:
+    """Read a result. The engine's memory limit does not cover the rows that it has handed over."""
+    batches, size_bytes = [], 0
+    with reader:
+        for batch in reader:
+            batches.append(batch)
+            size_bytes += batch.nbytes
+            if size_bytes > MEMORY_BYTES:
+                raise SqlError(f"the output of an instance needs more than {MEMORY_BYTES} bytes of memory", code=RUNTIME)
+        return pa.Table.from_batches(batches, reader.schema)
+
+
+def _engine_error(error: Exception, code: str) -> SqlError:
+    if isinstance(error, duckdb.InternalException | duckdb.FatalException):
+        # The engine may have invalidated its database, which later statements need.
+        _connection.cache_clear()
+        return internal_error(error)
+    return SqlError(str(error).partition("\n")[0], code=code)
+
+
+def _check_dates(rows: pa.Table) -> None:
+    """Fail for a date outside the years 1 to 9999: the engine has a wider range than MaxCompute and Python."""
+    for column in rows.columns:
+        try:
+            if pa.types.is_date(column.type) or pa.types.is_timestamp(column.type):
+                pc.min_max(column).as_py()
+            elif pa.types.is_nested(column.type):
+                column.to_pylist()
+        except (OverflowError, ValueError):
+            raise SqlError("a date is outside the years 1 to 9999", code=RUNTIME) from None
 
 
 def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple[Column, ...]:
@@ -64,7 +102,7 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
         answer = _connection().sql(text)
         return tuple(Column(n, from_engine(str(kind))) for n, kind in zip(answer.columns, answer.types, strict=True))
     except duckdb.Error as error:
-        raise SqlError(str(error).partition("\n")[0]) from None
+        raise _engine_error(error, SEMANTIC) from None
 
 
 def matching(
@@ -92,7 +130,7 @@ def constant_number(sql: str) -> float | None:
         value = value.cast(pa.timestamp("us")).cast(pa.int64())
         return None if value[0].as_py() is None else value[0].as_py() / 86_400e6
     number = value[0].as_py()
-    return None if number is None or isinstance(number, str | bytes | list | dict) else float(number)
+    return float(number) if isinstance(number, int | float | Decimal) and isfinite(number) else None
 
 
 def tables_as_catalogue(tables: Mapping[str, pa.Table]) -> Tables:

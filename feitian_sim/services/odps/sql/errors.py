@@ -9,10 +9,13 @@ if TYPE_CHECKING:
     from collections.abc import Iterable
 
     from sqlglot.expressions import Expr
+    from sqlglot.tokenizer_core import Token
 
 #: Codes of MaxCompute (reference of common SQL errors): the text does not parse; a name, type or function is wrong;
 #: there is no such table; the engine has failed on the data.
 PARSE, SEMANTIC, NO_TABLE, RUNTIME = "ODPS-0130161", "ODPS-0130071", "ODPS-0130131", "ODPS-0123000"
+#: "System internal error": a defect of the simulator, not of the statement.
+INTERNAL = "ODPS-0010000"
 
 
 class SqlError(Exception):
@@ -31,11 +34,22 @@ def refusal(message: str, node: Expr | None = None, code: str = SEMANTIC) -> Sql
     for part in node.walk() if node is not None else ():
         if line := part.meta.get("line"):
             # The parser knows where a name ends.
-            return SqlError(message, line, part.meta["col"] - (part.meta["end"] - part.meta["start"]), code)
+            return SqlError(message, line, max(1, part.meta["col"] - (part.meta["end"] - part.meta["start"])), code)
     return SqlError(message, code=code)
 
 
-def suggestion(name: str, known: Iterable[str]) -> str:
+def error_at(message: str, token: Token, code: str = SEMANTIC) -> SqlError:
+    """The error at the start of a token."""
+    return SqlError(message, token.line, max(1, token.col - (token.end - token.start)), code)
+
+
+def internal_error(error: Exception) -> SqlError:
+    """The last resort for an unexpected exception: it fails one statement, and is reported as a defect."""
+    message = f"internal error of the simulator, please report it with this statement: {type(error).__name__}: {error}"
+    return SqlError(message.partition("\n")[0], code=INTERNAL)
+
+
+def suggestion(name: str, known: Iterable[str], cutoff: float = 0.6) -> str:
     """`; did you mean …?` with the nearest known name, or nothing."""
-    near = get_close_matches(name.lower(), sorted(known), n=1)
+    near = get_close_matches(name.lower(), sorted(known), n=1, cutoff=cutoff)
     return f"; did you mean {near[0]}?" if near else ""

@@ -56,7 +56,7 @@ FORMATS = (
 )
 
 #: Functions whose value is another one in each run.
-RANDOM = (exp.Rand, exp.Randn, exp.Uuid)
+RANDOM = (exp.Rand,)
 NOW = (exp.CurrentTimestamp, exp.CurrentDate, exp.CurrentDatetime)
 
 COMPARED = (exp.EQ, exp.NEQ, exp.GT, exp.GTE, exp.LT, exp.LTE, exp.NullSafeEQ, exp.NullSafeNEQ)
@@ -217,7 +217,11 @@ def _moved_date(node: Expr) -> Expr:
     sides = [node.this, node.expression]
     interval = next((s for s in sides if isinstance(s, exp.Interval)), None)
     date = next((s for s in sides if s.is_type(exp.DType.DATE)), None)
-    if interval is None or date is None or str(interval.args.get("unit")).upper() in ("HOUR", "MINUTE", "SECOND"):
+    if (
+        interval is None
+        or date is None
+        or str(interval.args.get("unit")).upper().rstrip("S") in ("HOUR", "MINUTE", "SECOND")
+    ):
         return node
     return _as(exp.DType.DATE, node)
 
@@ -244,14 +248,14 @@ def _between(node: exp.Between) -> Expr:
 def _list(node: exp.ArrayAgg) -> Expr:
     """The elements in order: without it the list would depend on how rows lie on machines."""
     value = node.this
-    if isinstance(value, exp.Order | exp.Distinct):
-        return node
+    if isinstance(value, exp.Distinct):
+        return _set(node)
     made = exp.ArrayAgg(this=exp.Order(this=value.copy(), expressions=[exp.Ordered(this=value.copy())]))
     return exp.Filter(this=made, expression=exp.Where(this=value.copy().is_(exp.null()).not_()))
 
 
-def _set(node: exp.ArrayUniqueAgg) -> Expr:
-    value = node.this
+def _set(node: exp.ArrayUniqueAgg | exp.ArrayAgg) -> Expr:
+    value = node.this.expressions[0] if isinstance(node.this, exp.Distinct) else node.this
     distinct = exp.Distinct(expressions=[value.copy()])
     made = exp.ArrayAgg(this=exp.Order(this=distinct, expressions=[exp.Ordered(this=value.copy())]))
     return exp.Filter(this=made, expression=exp.Where(this=value.copy().is_(exp.null()).not_()))
@@ -348,8 +352,6 @@ def _unix_time(node: exp.StrToUnix) -> Expr:
 
 def _lateral(node: exp.Lateral) -> Expr:
     """LATERAL VIEW EXPLODE(list) t AS x: one row for every element, as a join with a subquery."""
-    if not node.args.get("view"):
-        return node
     function, names = node.this, [c.name for c in node.args["alias"].columns]
     source = function.this
     values: list[Expr]
@@ -404,11 +406,11 @@ CHANGES: tuple[tuple[Any, Callable[[Any], Expr]], ...] = (
 #: MaxCompute's own functions, by name.
 BY_NAME: dict[str, Callable[..., Expr]] = {
     "DATEADD": _dateadd,
-    "MC_DATEDIFF": _datediff,
+    "DATEDIFF": _datediff,
     "DATETRUNC": _datetrunc,
     "DATEPART": _datepart,
-    "MC_TO_CHAR": _to_char,
-    "MC_TO_DATE": _to_date,
+    "TO_CHAR": _to_char,
+    "TO_DATE": _to_date,
     "WM_CONCAT": _joined_text,
     "ISNULL": lambda node, value: exp.paren(value.copy().is_(exp.null())),
     "ISNOTNULL": lambda node, value: exp.paren(value.copy().is_(exp.null()).not_()),

@@ -10,11 +10,12 @@ from sqlglot import exp
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.services.odps.sql.cut import drafts_of
 from feitian_sim.services.odps.sql.engine import output_columns, run_stage, tables_as_catalogue
+from feitian_sim.services.odps.sql.errors import PARSE, SqlError, error_at, internal_error
 from feitian_sim.services.odps.sql.estimates import NOTHING, width_bytes, with_width
 from feitian_sim.services.odps.sql.functions import INSTANT, call
 from feitian_sim.services.odps.sql.rows import replaced
 from feitian_sim.services.odps.sql.stages import QueryPlan, Stage, StageInput, TableInput
-from feitian_sim.services.odps.sql.statements import Query, parse
+from feitian_sim.services.odps.sql.statements import CreateTable, Explain, Insert, Query, Statement, parse, tokens_of
 from feitian_sim.services.odps.sql.types import kind_of
 
 if TYPE_CHECKING:
@@ -27,6 +28,39 @@ if TYPE_CHECKING:
 
 #: The default of Hive's `hive.auto.convert.join.noconditionaltask.size`.
 BROADCAST_BYTES = 10_000_000
+
+
+def compile_statement(text: str, catalogue: Catalogue) -> tuple[Statement, QueryPlan | None]:
+    """One statement, and the stages of its query if it has one.
+
+    Raises:
+        SqlError: always with a position. No other exception is raised: a defect has the code ``INTERNAL``.
+    """
+    tokens = tokens_of(text)
+    try:
+        found = parse(text, catalogue)
+        if len(found) != 1:
+            raise SqlError(f"one statement at a time is run, and here are {len(found)}", code=PARSE)
+        query = query_of(found[0])
+        return found[0], plan(query, catalogue) if query is not None else None
+    except SqlError as error:
+        failure = error
+    except RecursionError:
+        failure = SqlError("the statement is nested too deeply")
+    except Exception as error:
+        failure = internal_error(error)
+    if failure.line:
+        raise failure
+    raise error_at(failure.message, tokens[0], failure.code) if tokens else SqlError(failure.message, 1, 1, failure.code)
+
+
+def query_of(statement: Statement) -> Query | None:
+    """The query of a statement, if it has one."""
+    if isinstance(statement, Explain):
+        return query_of(statement.statement)
+    if isinstance(statement, Insert | CreateTable):
+        return statement.query
+    return statement if isinstance(statement, Query) else None
 
 
 def plan(query: Query, catalogue: Catalogue, *, now_ns: int = 0, broadcast_bytes: float = BROADCAST_BYTES) -> QueryPlan:
@@ -42,7 +76,7 @@ def plan(query: Query, catalogue: Catalogue, *, now_ns: int = 0, broadcast_bytes
     stages = _typed_stages(drafts_of(bound, catalogue, broadcast_bytes), catalogue)
     if not _equal_keys_meet(stages):
         stages = _typed_stages(drafts_of(bound, catalogue, broadcast_bytes, gathered=True), catalogue)
-    return QueryPlan(tuple(stages), query.columns, bool(bound.args.get("order")))
+    return QueryPlan(tuple(stages), query.columns, bool(bound.args.get("order")) and not bound.meta.get("sort_locally"))
 
 
 def _typed_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:

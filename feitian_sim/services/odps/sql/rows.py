@@ -134,16 +134,24 @@ class Rows:
 def replaced(expression: Expr, places: dict[Expr, Expr]) -> Expr:
     """A copy of the expression with names replaced by their places."""
     if expression in places:
-        return places[expression].copy()
+        return _place_of(expression, places)
     root = expression.copy()
     stack = [root]
     while stack:
         for child in list(stack.pop().iter_expressions()):
             if child in places:
-                child.replace(places[child].copy())
+                child.replace(_place_of(child, places))
             else:
                 stack.append(child)
     return root
+
+
+def _place_of(name: Expr, places: dict[Expr, Expr]) -> Expr:
+    """A copy of the name's place, with the name's type. sqlglot needs it: only an index of an ARRAY is shifted by one."""
+    place = places[name].copy()
+    if place.type is None:
+        place.type = name.type
+    return place
 
 
 def column(name: str, table: str | None = None) -> exp.Column:

@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import re
 from dataclasses import dataclass, field, replace
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
+import pyarrow as pa
 from sqlglot import exp
-from sqlglot.errors import ParseError, TokenError
+from sqlglot.errors import ErrorLevel, ParseError, TokenError, UnsupportedError
 from sqlglot.tokenizer_core import TokenType
 
 from feitian_sim.services.odps.sql.binding import bind
 from feitian_sim.services.odps.sql.catalogue import Column, PartitionSpec, TableSchema, TableStatistics
 from feitian_sim.services.odps.sql.dialect import MaxCompute
 from feitian_sim.services.odps.sql.engine import output_columns
-from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, refusal, suggestion
+from feitian_sim.services.odps.sql.errors import NO_TABLE, PARSE, SqlError, error_at, refusal, suggestion
+from feitian_sim.services.odps.sql.syntax import MAX_COUNT, check_syntax, is_count, parse_count
+from feitian_sim.services.odps.sql.types import TYPE_NAMES, arrow_type
 
 if TYPE_CHECKING:
     from collections.abc import Sequence
@@ -22,6 +25,11 @@ if TYPE_CHECKING:
     from sqlglot.tokenizer_core import Token
 
     from feitian_sim.services.odps.sql.catalogue import Catalogue
+
+#: The first words of the supported statements.
+_STARTS = ("alter", "create", "desc", "describe", "drop", "explain", "from", "insert", "select", "set", "show", "with")
+#: Maximum depth of parentheses. The parser needs about 25 of Python's 1000 stack frames for each level.
+_MAX_PARENTHESES = 24
 
 
 @dataclass(frozen=True, slots=True)
@@ -140,7 +148,7 @@ def tokens_of(text: str) -> list[Token]:
             # The tokenizer counts from the beginning of the text, not of the line.
             before = text[: int(found[2])]
             raise SqlError(message, before.count("\n") + 1, len(before) - before.rfind("\n"), PARSE) from None
-        raise SqlError(str(error), code=PARSE) from None
+        raise SqlError(str(error), 1, 1, PARSE) from None
 
 
 def parse(text: str, catalogue: Catalogue) -> list[Statement]:
@@ -155,7 +163,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
             parts.append([])
         else:
             parts[-1].append(token)
-    known = _Script(catalogue)
+    known = ScriptCatalogue(catalogue)
     statements: list[Statement] = []
     for part in filter(None, parts):
         for statement in _Reader(part, text, known).statements():
@@ -164,7 +172,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
     return statements
 
 
-class _Script:
+class ScriptCatalogue:
     """The catalogue as it is after the statements before."""
 
     def __init__(self, catalogue: Catalogue) -> None:
@@ -204,30 +212,47 @@ class _Reader:
 
     def statements(self) -> list[Statement]:
         """The statement; several for FROM … INSERT … INSERT."""
-        match self._word(0), self._word(1):
-            case "EXPLAIN", _:
-                inner = _Reader(self._tokens[1:], self._text, self._catalogue).statements()
-                return [Explain(statement) for statement in inner]
-            case "SHOW", "TABLES":
-                return [ShowTables()]
-            case "SHOW", "PARTITIONS":
-                self._at = 2
-                return [ShowPartitions(self._partitioned().name)]
-            case "DESC" | "DESCRIBE", word:
-                self._at = 2 if word in ("EXTENDED", "TABLE") else 1
-                return [Describe(self._table().name)]
-            case "SET", _:
-                name, _, value = self._text[self._tokens[1].start : self._tokens[-1].end + 1].partition("=")
-                return [SetFlag(name.strip(), value.strip())]
-            case "ALTER", "TABLE":
-                self._at = 2
-                return [self._alter()]
-        return self._parsed()
+        if self._take("EXPLAIN"):
+            if self._word(1) in ("", "EXPLAIN"):
+                raise self._wrong("a statement")
+            inner = _Reader(self._tokens[1:], self._text, self._catalogue).statements()
+            return [Explain(statement) for statement in inner]
+        statement = self._short()
+        if statement is None:
+            return self._parsed()
+        if self._at < len(self._tokens):
+            raise self._wrong("the end of the statement")
+        return [statement]
+
+    def _short(self) -> Statement | None:
+        """Read a statement that sqlglot does not parse; None for another one."""
+        if self._take("SHOW"):
+            if self._take("TABLES"):
+                return ShowTables()
+            if self._take("PARTITIONS"):
+                return ShowPartitions(self._partitioned().name)
+            raise self._wrong("TABLES or PARTITIONS")
+        if self._take("DESC") or self._take("DESCRIBE"):
+            if self._word(2):
+                _ = self._take("EXTENDED") or self._take("TABLE")
+            return Describe(self._table().name)
+        if self._take("SET"):
+            return self._flag()
+        return self._alter() if self._take("ALTER", "TABLE") else None
+
+    def _flag(self) -> SetFlag:
+        text = self._text[self._tokens[0].end + 1 : self._tokens[-1].end + 1]
+        found = re.fullmatch(r"""\s*([\w.:-]+)\s*=\s*(\S+|'[^']*'|"[^"]*")""", text)
+        if found is None:
+            raise error_at("SET takes one name=value", self._tokens[0], PARSE)
+        self._at = len(self._tokens)
+        return SetFlag(found[1], found[2])
 
     # ---- statements of a few words
 
     def _word(self, at: int) -> str:
-        return self._tokens[at].text.upper() if at < len(self._tokens) else ""
+        """The token as it is written, with its quotes, in upper case; empty after the last one."""
+        return self._text[self._tokens[at].start : self._tokens[at].end + 1].upper() if at < len(self._tokens) else ""
 
     def _take(self, *words: str) -> bool:
         """Step over these words if they come next."""
@@ -239,37 +264,36 @@ class _Reader:
     def _wrong(self, wanted: str) -> SqlError:
         token = self._tokens[min(self._at, len(self._tokens) - 1)]
         found = f", not {token.text}" if self._at < len(self._tokens) else ""
-        return SqlError(f"here {wanted} must come{found}", token.line, token.col - (token.end - token.start), PARSE)
+        return error_at(f"here {wanted} must come{found}", token, PARSE)
 
     def _table(self) -> TableSchema:
         start = self._at
         if start >= len(self._tokens):
             raise self._wrong("the name of a table")
         self._at += 1
-        while self._word(self._at) == ".":
+        while self._word(self._at) == "." and self._word(self._at + 1):
             self._at += 2
         name = "".join(token.text for token in self._tokens[start : self._at]).lower()
         found = self._catalogue.schema(name)
         if found is None:
-            token = self._tokens[start]
-            message = f"no table {name}{suggestion(name, self._catalogue.names())}"
-            raise SqlError(message, token.line, token.col - (token.end - token.start), NO_TABLE)
+            raise error_at(f"no table {name}{suggestion(name, self._catalogue.names())}", self._tokens[start], NO_TABLE)
         return found
 
     def _partitioned(self) -> TableSchema:
         at = self._at
         found = self._table()
         if not found.partitioned_by:
-            token = self._tokens[at]
-            raise SqlError(f"{found.name} is not partitioned", token.line, token.col - (token.end - token.start))
+            raise error_at(f"{found.name} is not partitioned", self._tokens[at])
         return found
 
     def _alter(self) -> Statement:
         table = self._table()
         if self._take("SET", "LIFECYCLE"):
-            if not self._word(self._at).isdigit():
+            days = parse_count(self._word(self._at))
+            if days is None:
                 raise self._wrong("a number of days")
-            return SetLifecycle(table.name, int(self._word(self._at)))
+            self._at += 1
+            return SetLifecycle(table.name, days)
         if self._take("ADD"):
             lenient = self._take("IF", "NOT", "EXISTS")
             return AddPartitions(table.name, self._partitions(table), lenient)
@@ -279,49 +303,89 @@ class _Reader:
         raise self._wrong("ADD PARTITION, DROP PARTITION or SET LIFECYCLE")
 
     def _partitions(self, table: TableSchema) -> tuple[PartitionSpec, ...]:
-        found = []
-        while self._take("PARTITION", "("):
-            values: dict[str, str] = {}
-            while not self._take(")"):
-                name = self._word(self._at).lower()
-                self._at += 1
-                if not self._take("="):
-                    raise self._wrong("=")
-                values[name] = self._tokens[self._at].text
-                self._at += 1
+        found: list[PartitionSpec] = []
+        while not found or self._at < len(self._tokens):
+            if found:
                 self._take(",")
-            found.append(_specification(table, values, None))
-            self._take(",")
-        if not found or self._at < len(self._tokens):
-            raise self._wrong("PARTITION (column='value')")
+            if not self._take("PARTITION", "("):
+                raise self._wrong("PARTITION (column='value')")
+            start = self._tokens[self._at - 2]
+            values = [self._partition_value()]
+            while self._take(","):
+                values.append(self._partition_value())
+            if not self._take(")"):
+                raise self._wrong(", or )")
+            try:
+                found.append(_specification(table, values))
+            except SqlError as error:
+                raise error_at(error.message, start) from None
         return tuple(found)
+
+    def _partition_value(self) -> tuple[str, str]:
+        if not self._word(self._at):
+            raise self._wrong("the name of a partition column")
+        name = self._tokens[self._at].text.lower()
+        self._at += 1
+        if not self._take("="):
+            raise self._wrong("=")
+        sign = "-" if self._take("-") else ""
+        constants = (TokenType.NUMBER,) if sign else (TokenType.NUMBER, TokenType.STRING)
+        if not self._word(self._at) or self._tokens[self._at].token_type not in constants:
+            raise self._wrong("a string or a number")
+        self._at += 1
+        return name, sign + self._tokens[self._at - 1].text
 
     # ---- what sqlglot reads
 
-    def _parsed(self) -> list[Statement]:
+    def _tree(self) -> exp.Expr:
+        """The syntax tree of the statement, which has only supported nodes."""
+        start = self._word(0).lower()
+        if start not in (*_STARTS, "("):
+            raise self._no_statement(suggestion(start, _STARTS, cutoff=0.75))
+        depth = 0
+        for token in self._tokens:
+            depth += (token.token_type == TokenType.L_PAREN) - (token.token_type == TokenType.R_PAREN)
+            if depth > _MAX_PARENTHESES:
+                raise error_at(f"parentheses are nested more than {_MAX_PARENTHESES} levels deep", token, PARSE)
         try:
             (tree,) = MaxCompute().parser().parse(self._tokens, self._text)
         except ParseError as error:
-            first = error.errors[0]
+            first = error.errors[0] if error.errors else {}
             line, end, word = first.get("line") or 0, first.get("col") or 0, first.get("highlight") or ""
             if str(first.get("description")).startswith("Required keyword"):
                 message = f"something is missing after {word!r}"
             else:
-                message = f"{word!r} is not expected here"
-            raise SqlError(message, line, end - max(len(word) - 1, 0), PARSE) from None
+                hint = "" if word.lower() in TYPE_NAMES else suggestion(word, TYPE_NAMES, cutoff=0.8)
+                message = f"{word!r} is not expected here{hint}"
+            raise SqlError(message, line, max(1, end - max(len(word) - 1, 0)), PARSE) from None
+        changes_table = isinstance(tree, exp.Create | exp.Drop) and tree.kind == "TABLE"
+        if tree is None or not (changes_table or isinstance(tree, exp.Query | exp.Insert | exp.MultitableInserts)):
+            raise self._no_statement()
+        _move_explode_to_view(tree)
+        check_syntax(tree, self._tokens)
+        return tree
+
+    def _no_statement(self, hint: str = "") -> SqlError:
+        words = f"{self._word(0)} {self._word(1)}".strip()
+        return error_at(f"{words} is no statement of this service{hint}", self._tokens[0], PARSE)
+
+    def _parsed(self) -> list[Statement]:
+        tree = self._tree()
         if isinstance(tree, exp.Query):
             return [self._query(tree)]
         if isinstance(tree, exp.MultitableInserts):
             for insert in tree.expressions:
+                if not isinstance(insert.expression, exp.Select) or insert.expression.args.get("from_"):
+                    raise refusal("after FROM, each INSERT needs a SELECT without FROM", insert)
                 insert.expression.set("from_", exp.From(this=tree.args["source"].copy()))
             return [self._insert(insert) for insert in tree.expressions]
         if isinstance(tree, exp.Insert):
             return [self._insert(tree)]
-        if isinstance(tree, exp.Create) and tree.kind == "TABLE":
+        if isinstance(tree, exp.Create):
             return [self._create(tree)]
-        if isinstance(tree, exp.Drop) and tree.args.get("kind") == "TABLE":
-            return [DropTable(self._named(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
-        raise refusal(f"{self._word(0)} {self._word(1)} is no statement of this service", tree, PARSE)
+        if not all(isinstance(table, exp.Table) for table in tree.args["tables"]):
+            raise refusal("DROP TABLE takes only the name of a table", tree, PARSE)
+        return [DropTable(self._named(table), bool(tree.args.get("exists"))) for table in tree.args["tables"]]
 
     def _query(self, tree: exp.Query) -> Query:
         bound = bind(tree, self._catalogue)
@@ -330,55 +394,78 @@ class _Reader:
             if schema := self._catalogue.schema(table.name):
                 tables[table.name] = schema.all_columns
         try:
-            return Query(bound, output_columns(bound.sql(dialect="duckdb"), tables))
+            return Query(bound, output_columns(bound.sql("duckdb", unsupported_level=ErrorLevel.RAISE), tables))
+        except UnsupportedError as error:
+            raise _placed(SqlError(str(error).partition("\n")[0]), tree) from None
         except SqlError as error:
             raise _placed(error, tree) from None
 
     def _named(self, table: exp.Table) -> str:
         return ".".join(part.name for part in table.parts).lower()
 
+    def _schema(self, table: exp.Expr) -> TableSchema:
+        if not isinstance(table, exp.Table):
+            raise refusal("here the name of a table must come", table, PARSE)
+        name = self._named(table)
+        schema = self._catalogue.schema(name)
+        if schema is None:
+            raise refusal(f"no table {name}{suggestion(name, self._catalogue.names())}", table, NO_TABLE)
+        return schema
+
     def _create(self, tree: exp.Create) -> CreateTable:
-        columns: tuple[Column, ...] = ()
-        partitioned_by: tuple[Column, ...] = ()
-        lifecycle = None
-        for item in tree.args["properties"].expressions if tree.args.get("properties") else ():
-            if isinstance(item, exp.PartitionedByProperty):
-                partitioned_by = _columns(item.this)
-            elif item.name == "LIFECYCLE":
-                lifecycle = int(item.args["value"].name)
-        query = None
-        if tree.expression:
-            query = self._query(tree.expression)
-            columns = query.columns
-        elif isinstance(tree.this, exp.Schema):
-            columns = _columns(tree.this)
-        names = [c.name for c in (*columns, *partitioned_by)]
-        if twice := [name for name in names if names.count(name) > 1]:
-            raise refusal(f"column {twice[0]} is there twice", tree.this)
         table = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
-        return CreateTable(
-            TableSchema(self._named(table), columns, partitioned_by, lifecycle), bool(tree.args.get("exists")), query
-        )
+        if not isinstance(table, exp.Table) or not re.fullmatch(r"\w+", self._named(table)):
+            raise refusal("the name of a new table has only letters, digits and _, and no project", tree.this)
+        clauses: dict[type[exp.Expr], exp.Expr] = {}
+        for item in tree.args["properties"].expressions if tree.args.get("properties") else ():
+            if type(item) is exp.Property and not (item.this == exp.var("LIFECYCLE") and is_count(item.args["value"])):
+                raise refusal(f"the only table property is LIFECYCLE, with up to {MAX_COUNT} days; not {item.name}", item)
+            if clauses.setdefault(type(item), item) is not item:
+                raise refusal("a clause of CREATE TABLE is given twice", item)
+        like, partitioning = clauses.get(exp.LikeProperty), clauses.get(exp.PartitionedByProperty)
+        if (like is not None) + (tree.expression is not None) + isinstance(tree.this, exp.Schema) != 1:
+            raise refusal("CREATE TABLE needs exactly one of a list of columns, AS SELECT and LIKE", table)
+        if partitioning and not isinstance(tree.this, exp.Schema):
+            raise refusal("PARTITIONED BY is supported only with a list of columns", partitioning)
+        query = None
+        if like:
+            # As in MaxCompute, the lifecycle is not copied.
+            source = self._schema(like.this)
+            columns, partitioned_by = source.columns, source.partitioned_by
+        elif tree.expression is not None:
+            if not isinstance(tree.expression, exp.Query):
+                raise refusal("here a query must come", tree.expression, PARSE)
+            query = self._query(tree.expression)
+            columns, partitioned_by = query.columns, ()
+        else:
+            columns, partitioned_by = _columns(tree.this), _columns(partitioning.this) if partitioning else ()
+        for column in partitioned_by:
+            if pa.types.is_nested(arrow_type(column.type)):
+                raise refusal(f"partition column {column.name} cannot have the type {column.type}", partitioning)
+        _check_unique([column.name for column in (*columns, *partitioned_by)], tree.this)
+        lifecycle = int(clauses[exp.Property].args["value"].name) if exp.Property in clauses else None
+        schema = TableSchema(self._named(table), columns, partitioned_by, lifecycle)
+        return CreateTable(schema, bool(tree.args.get("exists")), query)
 
     def _insert(self, tree: exp.Insert) -> Insert:
         target = tree.this.this if isinstance(tree.this, exp.Schema) else tree.this
-        name = self._named(target)
-        table = self._catalogue.schema(name)
-        if table is None:
-            raise refusal(f"no table {name}{suggestion(name, self._catalogue.names())}", target, NO_TABLE)
-        given: dict[str, str] = {}
-        dynamic: list[str] = []
+        table = self._schema(target or tree)
+        name = table.name
         partition = target.args.get("partition")
-        for item in partition.expressions if partition else ():
-            if isinstance(item, exp.EQ):
-                given[item.this.name.lower()] = item.expression.name
-            else:
-                dynamic.append(item.name.lower())
-        specification = _specification(table, given, dynamic, target) if partition or table.partitioned_by else None
-        every = {c.name: c for c in table.all_columns}
-        wanted = [*table.columns, *(every[d] for d in dynamic)]
-        listed = [c.name.lower() for c in tree.this.expressions] if isinstance(tree.this, exp.Schema) else None
+        given = [_partition_item(item) for item in (partition.expressions if partition else ())]
+        specification = _specification(table, given, target) if partition or table.partitioned_by else None
+        dynamic = [column for column, value in given if value is None]
+        wanted = [*table.columns, *(column for column in table.partitioned_by if column.name in dynamic)]
+        every = [column.name for column in wanted]
+        listed = None
+        if isinstance(tree.this, exp.Schema):
+            if not all(isinstance(column, exp.Identifier) for column in tree.this.expressions):
+                raise refusal("the list of INSERT takes only the names of columns", tree.this)
+            listed = [column.name.lower() for column in tree.this.expressions]
+            _check_unique(listed, tree.this)
         source = tree.expression
+        if not isinstance(source, exp.Query | exp.Values) or source.alias:
+            raise refusal("INSERT needs a query or VALUES, without an alias", source or target, PARSE)
         if isinstance(source, exp.Values):
             alias = exp.TableAlias(
                 this=exp.to_identifier("given"),
@@ -386,6 +473,9 @@ class _Reader:
             )
             source = exp.select("*").from_(exp.Values(expressions=source.expressions, alias=alias))
         if with_ := tree.args.get("with_"):
+            if source.args.get("with_"):
+                raise refusal("WITH is supported before INSERT or before its SELECT, not in both places", source)
+            source = source.unnest() if isinstance(source, exp.Subquery) and source.is_wrapper else source
             source.set("with_", with_)
         given_columns = listed if listed is not None else [c.name for c in wanted]
         for column in given_columns:
@@ -422,25 +512,66 @@ def _placed(error: SqlError, tree: exp.Expr) -> SqlError:
     return SqlError(message)
 
 
-def _columns(schema: Any) -> tuple[Column, ...]:
-    return tuple(
-        Column(c.name.lower(), c.args["kind"].sql(dialect=MaxCompute).replace(" ", "")) for c in schema.expressions
-    )
+def _move_explode_to_view(tree: exp.Expr) -> None:
+    """Rewrite ``SELECT explode(list) FROM t`` as a LATERAL VIEW, which the planner knows to multiply rows."""
+    for select in list(tree.find_all(exp.Select)):
+        if len(select.expressions) == 1 and type(call := select.expressions[0].unalias()) is exp.Explode:
+            name = select.expressions[0].alias or "col"
+            alias = exp.TableAlias(this=exp.to_identifier("_exploded"), columns=[exp.to_identifier("_item")])
+            select.set("expressions", [exp.column("_item", "_exploded").as_(name)])
+            select.append("laterals", exp.Lateral(this=call, view=True, alias=alias))
+            if not select.args.get("from_") and not select.find_ancestor(exp.MultitableInserts):
+                select.from_(exp.select("1").subquery("_one"), copy=False)
+
+
+def _check_unique(names: Sequence[str], node: exp.Expr | None) -> None:
+    if twice := [name for name in names if names.count(name) > 1]:
+        raise refusal(f"column {twice[0]} is there twice", node)
+
+
+def _columns(schema: exp.Expr) -> tuple[Column, ...]:
+    columns = []
+    for column in schema.expressions if isinstance(schema, exp.Schema) else [schema]:
+        if not isinstance(column, exp.ColumnDef) or column.kind is None or not isinstance(column.this, exp.Identifier):
+            raise refusal("a column needs a name and a type", column)
+        kind = column.kind.sql(dialect=MaxCompute, comments=False)
+        columns.append(Column(column.name.lower(), kind.replace(" ", "")))
+    return tuple(columns)
+
+
+def _partition_item(item: exp.Expr) -> tuple[str, str | None]:
+    """A column in the PARTITION clause of an INSERT, and its value; None if the rows give it."""
+    column, value = (item.this, item.expression) if isinstance(item, exp.EQ) else (item, None)
+    sign = "-" if isinstance(value, exp.Neg) and value.is_number else ""
+    constant = value.this if value is not None and sign else value
+    if not isinstance(column, exp.Column) or column.table or not isinstance(constant, exp.Literal | None):
+        raise refusal("PARTITION takes column='value' with a string or a number, or only the column", item)
+    return column.name.lower(), None if constant is None else sign + constant.name
 
 
 def _specification(
-    table: TableSchema, given: dict[str, str], dynamic: Sequence[str] | None, node: exp.Expr | None = None
+    table: TableSchema, given: Sequence[tuple[str, str | None]], node: exp.Expr | None = None
 ) -> PartitionSpec:
-    """The values of the partition columns in their order. Only an INSERT may leave some to the rows (`dynamic`)."""
-    names = [c.name for c in table.partitioned_by]
+    """The values of the partition columns in their order. An INSERT may leave the last ones to the rows (None)."""
+    names, values = [c.name for c in table.partitioned_by], dict(given)
     if not names:
         raise refusal(f"{table.name} is not partitioned", node)
-    for name in (*given, *(dynamic or ())):
+    for name in values:
         if name not in names:
-            raise refusal(f"{table.name} is not partitioned by {name}, but by {', '.join(names)}", node)
-    if missing := [name for name in names if name not in given and name not in (dynamic or ())]:
+            message = f"{table.name} is not partitioned by {name}, but by {', '.join(names)}{suggestion(name, names)}"
+            raise refusal(message, node)
+    _check_unique([name for name, _ in given], node)
+    if missing := [name for name in names if name not in values]:
         raise refusal(f"the partition of {table.name} needs a value for {', '.join(missing)}", node)
-    return tuple((name, given[name]) for name in names if name in given)
+    dynamic = [name for name, value in given if value is None]
+    if dynamic != names[len(names) - len(dynamic) :]:
+        raise refusal(f"partition columns without a value must be the last ones of {', '.join(names)}, in order", node)
+    for column in table.partitioned_by:
+        try:
+            pa.scalar(values[column.name], pa.string()).cast(arrow_type(column.type))
+        except pa.ArrowException:
+            raise refusal(f"{values[column.name]!r} is no {column.type}, the type of {column.name}", node) from None
+    return tuple((name, value) for name in names if (value := values[name]) is not None)
 
 
 __all__ = ["Statement", "parse", "replace"]

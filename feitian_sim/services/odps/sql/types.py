@@ -6,9 +6,11 @@ from functools import cache
 
 import pyarrow as pa
 from sqlglot import exp
+from sqlglot.errors import ParseError
 
 from feitian_sim.services.odps.sql.conditions import KINDS
 from feitian_sim.services.odps.sql.dialect import MaxCompute
+from feitian_sim.services.odps.sql.errors import SqlError
 
 #: Type in memory by MaxCompute's name. A DATETIME has no time zone here.
 ARROW = {
@@ -25,9 +27,31 @@ ARROW = {
     "DATETIME": pa.timestamp("us"),
     "TIMESTAMP": pa.timestamp("us"),
 }
+_SCALARS = {exp.DataType.build(name, dialect=MaxCompute).this for name in ARROW}
 NAMES = {kind: name for name, kind in ARROW.items() if name != "TIMESTAMP"}
+#: The names of all supported types, for suggestions.
+TYPE_NAMES = tuple(name.lower() for name in (*ARROW, "DECIMAL", "CHAR", "VARCHAR", "ARRAY", "MAP", "STRUCT"))
 #: Types of the engine that have another name in MaxCompute, or none.
 ENGINE = {"TIMESTAMP": "DATETIME", "HUGEINT": "DECIMAL(38,0)", '"NULL"': "STRING", "BLOB": "BINARY"}
+
+
+def is_supported(kind: exp.Expr) -> bool:
+    """Whether values of this type can be stored, with these parameters."""
+    if not isinstance(kind, exp.DataType):
+        return False
+    parts = kind.expressions
+    if kind.this in (exp.DType.ARRAY, exp.DType.MAP):
+        return len(parts) == (2 if kind.this == exp.DType.MAP else 1) and all(map(is_supported, parts))
+    if kind.this == exp.DType.STRUCT:
+        return bool(parts) and all(isinstance(part, exp.ColumnDef) and is_supported(part.kind or part) for part in parts)
+    if not all(part.name.isdecimal() for part in parts):
+        return False
+    numbers = [int(part.name) for part in parts]
+    if kind.this == exp.DType.DECIMAL:
+        return not numbers or (len(numbers) <= 2 and 1 <= numbers[0] <= 38 and numbers[-1] <= numbers[0])
+    if kind.this in (exp.DType.CHAR, exp.DType.VARCHAR):
+        return len(numbers) <= 1
+    return not numbers and kind.this in _SCALARS
 
 
 @cache
@@ -70,15 +94,25 @@ def type_name(kind: pa.DataType) -> str:
 
 @cache
 def from_engine(name: str) -> str:
-    """The MaxCompute name of a type of the engine."""
+    """The MaxCompute name of a type of the engine. Raises SqlError if there is none, as for INTERVAL."""
     if name in ENGINE:
         return ENGINE[name]
-    kind = exp.DataType.build(name, dialect="duckdb")
-    if kind.is_type(exp.DType.ARRAY):
-        return f"ARRAY<{from_engine(kind.expressions[0].sql(dialect='duckdb'))}>"
+    if name.endswith("[]"):
+        return f"ARRAY<{from_engine(name[:-2])}>"
+    unsupported = SqlError(f"a value of type {name} cannot be a column; cast it to a supported type")
+    try:
+        kind = exp.DataType.build(name.replace('"NULL"', "INTEGER"), dialect="duckdb")
+    except ParseError:
+        raise unsupported from None
     if kind.is_type(exp.DType.MAP):
         return f"MAP<{','.join(from_engine(e.sql(dialect='duckdb')) for e in kind.expressions)}>"
-    return kind.sql(dialect=MaxCompute).replace(" ", "")
+    if kind.is_type(exp.DType.STRUCT) and all(isinstance(e, exp.ColumnDef) for e in kind.expressions):
+        fields = (f"{e.this.sql(dialect=MaxCompute)}:{from_engine(e.kind.sql('duckdb'))}" for e in kind.expressions)
+        return f"STRUCT<{','.join(fields)}>"
+    found = ENGINE.get(kind.sql(dialect="duckdb")) or kind.sql(dialect=MaxCompute).replace(" ", "")
+    if found not in ARROW and not kind.is_type(exp.DType.DECIMAL):
+        raise unsupported
+    return found
 
 
 @cache

@@ -106,7 +106,7 @@ def rows_of(table: pa.Table) -> list[tuple[Any, ...]]:
 
 def _same(one: Any, two: Any) -> bool:
     if isinstance(one, float) and isinstance(two, float):
-        return math.isclose(one, two, rel_tol=1e-9, abs_tol=1e-9)
+        return math.isclose(one, two, rel_tol=1e-9, abs_tol=1e-9) or (math.isnan(one) and math.isnan(two))
     return bool(one == two)
 
 

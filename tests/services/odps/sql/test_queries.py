@@ -94,6 +94,7 @@ select collect_set(c) from t
 select percentile(a, 0.5) from t
 select a, count(*) filter (where b > 1), avg(x) filter (where b > 1) from t group by a
 select 1, count(*) from t group by 1
+select a, b, count(*) from t group by (a, b)
 -- windows
 select a, sum(b) over (partition by a) s, row_number() over (partition by c order by a, b, x) r from t
 select a, rank() over (order by x) r from t
@@ -130,7 +131,6 @@ select case when exists (select 1 from u where u.a = t.a) then 1 else 0 end k, c
 select t.a from t join (select a, max(e) m from u group by a) w on t.a = w.a and t.b < w.m
 with w as (select a, count(*) n from t group by a) select w1.a, w1.n, w2.n m from w w1 join w w2 on w1.a = w2.n
 with w as (select a, count(*) n from t group by a) select w1.a, w1.n, w2.n m from w w1 join w w2 on w1.a = w2.a
-with recursive r as (select 1 n union all select n + 1 from r where n < 5) select n from r
 select a from t where a in (select a from u where u.c = t.c) or b in (select e from u where u.a = t.a)
 select a, (select max(e) from u where u.c = t.c) m, (select min(e) from u where u.a = t.a) n from t
 select sum(case when a in (select a from u) then 1 else 0 end) from t
@@ -158,11 +158,16 @@ select distinct (a) from t order by a limit 3
 select a, b from (select a, b from t order by a limit 10) z where b > 0
 select c, count(*) n from t group by c order by n desc, c limit 2
 select a from t distribute by a sort by b
+select a from t sort by x desc limit 3
+select a, count(*) n from t group by a cluster by n
 -- lists
 select a, v from t lateral view explode(list) e as v
 select a, v from t lateral view outer explode(list) e as v where v is null or v > 1
 select a, p, v from t lateral view posexplode(list) e as p, v
 select v, count(*) from t lateral view explode(list) e as v group by v
+select count(*) from (select explode(list) v from t) z
+select list[0], list[b], split(c, 'y')[0] from t
+select z.l[0], u.e from (select a, collect_list(b) l from t group by a) z join u on z.a = u.a where z.l[1] > 0
 -- nothing to read
 select 1 a
 select count(*) from (select 1 a union all select 2) z
