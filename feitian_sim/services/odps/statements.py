@@ -14,7 +14,6 @@ from feitian_sim.services.odps.compiler import Compiled
 from feitian_sim.services.odps.errors import OdpsError
 from feitian_sim.services.odps.explain import explained
 from feitian_sim.services.odps.queries import Queries, QueryParts, table_of
-from feitian_sim.services.odps.query_job import JobBuilder
 from feitian_sim.services.odps.records import Partition, Query, partition_id
 from feitian_sim.services.odps.sql import statements as s
 from feitian_sim.services.odps.stored_table import StoredTable
@@ -23,8 +22,9 @@ from feitian_sim.services.odps.warehouse import Warehouse
 Done = Callable[[], object]
 #: Maximum estimated output of a stage, in bytes. Source: sizes and times derived from it must fit into 64 bits.
 _MAX_STAGE_BYTES = 1e17
-#: Maximum output of an instance that runs by size, in bytes. Source: own assumption, a whole large disk.
-_MAX_INSTANCE_BYTES = 2e13
+#: Maximum result of a query that runs by size, in bytes. Source: own assumption; each of its 1.5 million chunks is
+#: simulated.
+_MAX_RESULT_BYTES = 1e14
 
 
 class Statements:
@@ -63,7 +63,7 @@ class Statements:
         statement = compiled.statement
         if isinstance(statement, s.CreateTable) and self._is_there(asked, statement, call):
             return
-        _check_size(compiled, self._parts.builder)
+        _check_size(compiled)
         query = Query(asked.token, asked.project, asked.user, asked.text, self._sim.now)
         if compiled.plan is not None and not isinstance(statement, s.Explain):
             without = [name for name, stored in compiled.tables.items() if not stored.table.has_rows]
@@ -185,16 +185,13 @@ class Statements:
         self._warehouse.change("upload", asked.table, partitions, then=lambda: call.reply(m.Committed()))
 
 
-def _check_size(compiled: Compiled, builder: JobBuilder) -> None:
+def _check_size(compiled: Compiled) -> None:
     """Reject a query whose estimated output cannot be simulated, as that of a cross join of large tables."""
     if compiled.plan is None:
         return
     writes_estimate = not compiled.has_rows and not isinstance(compiled.statement, s.Explain)
     for stage in compiled.plan.stages:
-        max_bytes = _MAX_STAGE_BYTES
-        if writes_estimate and stage.bytes_estimate > _MAX_INSTANCE_BYTES:
-            instances = builder.instances(compiled.plan, compiled.tables)[stage.name]
-            max_bytes = min(max_bytes, instances * _MAX_INSTANCE_BYTES)
+        max_bytes = _MAX_RESULT_BYTES if writes_estimate and stage is compiled.plan.stages[-1] else _MAX_STAGE_BYTES
         if stage.bytes_estimate > max_bytes:
             raise OdpsError(
                 errors.SEMANTICS,

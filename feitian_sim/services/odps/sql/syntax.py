@@ -70,7 +70,8 @@ _NODES = {
     # Functions with arguments of their own
     "this big_int": "Count",
     "this nulls_excluded": "ArrayAgg",
-    "this quantile accuracy": "Quantile ApproxQuantile",
+    "this quantile": "Quantile",
+    "this quantile accuracy": "ApproxQuantile",
     "this offset default": "Lag Lead",
     "this offset": "NthValue",
     "this decimals": "Round",
@@ -248,7 +249,7 @@ def _violation(node: Expr) -> str | None:
             if not re.fullmatch(r"(\d+\.?\d*|\.\d+)([eE][-+]?\d+)?", node.name) or not isfinite(float(node.name)):
                 return f"{node.name} is not a valid number"
         case exp.DataType() if not is_supported(node):
-            name = _text(node)
+            name = str(getattr(node.this, "value", node.this)) if not node.expressions else _text(node)
             return f"type {name} is not supported{suggestion(name, TYPE_NAMES)}"
         case exp.Rand() if not node.find_ancestor(exp.Distribute, exp.Cluster, exp.Sort):
             return f"rand() {_NOT_REPEATABLE}"
