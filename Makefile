@@ -11,7 +11,7 @@ PYTEST := $(BIN)/python -m pytest -n $(WORKERS) --dist worksteal -q
 export PYTHONDONTWRITEBYTECODE :=
 
 .DEFAULT_GOAL := help
-.PHONY: help run test test-slow test-all check lint suite digests examples reference bench mutants histories validate determinism clean
+.PHONY: help run test test-slow test-all check lint suite digests examples reference bench mutants fuzz histories validate determinism clean
 
 help:  ## list the targets
 	@grep -hE '^[a-z-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## (.*)/\1\t\2/' | expand -t 14
@@ -58,6 +58,9 @@ bench: $(DEVELOPING)  ## speed against yardsticks in the same process: one table
 
 mutants: $(DEVELOPING)  ## plant every bug and hunt it: found by which invariant, after how many seeds, how small
 	$(BIN)/python -m tests.mutants
+
+fuzz: $(DEVELOPING)  ## random scenarios, resumably; shrunk failures go to results/fuzz; ARGS='--minutes 30 --seed 2'
+	$(BIN)/python -m tests.fuzz -j $(WORKERS) $(ARGS)
 
 histories: $(DEVELOPING)  ## long hunts: the checker of histories against brute force, Paxos against its adversary
 	$(BIN)/python -m tests.checking.agreement
