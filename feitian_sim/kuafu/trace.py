@@ -6,8 +6,10 @@ subscriber when it began, so other runs pay nothing.
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING
+
 from feitian_sim.kuafu.call import Envelope, Request, Response
-from feitian_sim.kuafu.connection import ConnectionEnd
+from feitian_sim.kuafu.connection import Connection, ConnectionEnd
 from feitian_sim.kuafu.credits import Credits
 from feitian_sim.kuafu.endpoint import Endpoint
 from feitian_sim.kuafu.facts import (
@@ -21,11 +23,20 @@ from feitian_sim.kuafu.facts import (
 )
 from feitian_sim.kuafu.guard import Need
 
+if TYPE_CHECKING:
+    from feitian_sim.kuafu.proxy import Proxy
+    from feitian_sim.kuafu.rpc import Kuafu
+
 
 class TracedConnectionEnd(ConnectionEnd):
     """A connection end that emits a fact for each envelope."""
 
-    __slots__ = ()
+    __slots__ = ("_unordered",)
+
+    def __init__(self, kuafu: Kuafu, connection: Connection, near: Proxy, far: Proxy) -> None:
+        super().__init__(kuafu, connection, near, far)
+        # Envelopes in transit that left outside the stream, as those do that are sent before faults are installed.
+        self._unordered: set[Envelope] = set()
 
     def ask(self, request: Request) -> None:
         """See :class:`ConnectionEnd`."""
@@ -48,10 +59,12 @@ class TracedConnectionEnd(ConnectionEnd):
                 asker = request.end
                 assert isinstance(asker, TracedConnectionEnd), "all connection ends of a run are traced, or none"
                 frees, frees_bytes = asker._name_of(request), request.size_bytes
+            stream = "" if envelope in self._unordered else self._stream_of(envelope)
+            self._unordered.discard(envelope)
             self._sim.emit(
                 EnvelopeArrived(
                     self._name_of(envelope),
-                    self._stream_of(envelope),
+                    stream,
                     _sort_of(envelope),
                     _number_of(envelope),
                     _credit_of(envelope),
@@ -76,6 +89,8 @@ class TracedConnectionEnd(ConnectionEnd):
     def _send(self, envelope: Envelope) -> None:
         # A message that is sent again has left before.
         if not envelope.tries and self.connection.plain:
+            if self._kuafu.messenger.injector is None:
+                self._unordered.add(envelope)
             account = self.response_credits if type(envelope) is Response else envelope.account  # type: ignore[union-attr]
             self._sim.emit(
                 EnvelopeLeft(
