@@ -128,6 +128,9 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self.disk = machine.disks[0]
         #: What its replica of the log holds; None before the first start.
         self.records: MasterLog | None = None
+        # For the ground truth: the longest log of an earlier incarnation, and the life of the disk at the last start.
+        self._earlier_records: MasterLog | None = None
+        self._disk_life = self.disk.life
         name = f"{MASTER_ROLE}-{member}"
         process = ServerProcess(kuafu, parts.identities, machine, MASTER_ROLE, MASTER_PORT, name=name, disk=self.disk)
         # Before the server becomes a candidate.
@@ -139,7 +142,15 @@ class MasterServer(ElectedServer[LeaderTerm]):
         for request, need in REQUESTS.items():
             self.serve(request, self._decide, need)
 
+    @property
+    def earlier_records(self) -> MasterLog | None:
+        """The longest log that an earlier incarnation has applied; None if there was none, or the disk was lost since."""
+        return self._earlier_records if self._disk_life == self.disk.life else None
+
     def _open_log(self) -> None:
+        kept = (self._earlier_records, self.records) if self._disk_life == self.disk.life else ()
+        logs = [log for log in kept if log is not None]
+        self._earlier_records, self._disk_life = max(logs, key=lambda log: log.count, default=None), self.disk.life
         parts, config, process = self._parts, self._parts.config, self.process
         self._campaign: Timer | None = None
         told = self._tell_record if self._sim.facts.wants(RecordChosen) else None

@@ -62,6 +62,9 @@ class Masters:
         They are lost to a quorum unless the disks of more than half of the masters still work.
         """
         logs = [server.records for server in self.servers if server.records is not None]
+        if self.active is None:
+            # A leader that restarts forgets that its last records were chosen. The next one finds them on the quorum.
+            logs += [log for server in self.servers if (log := server.earlier_records) is not None]
         if not logs:
             return ()
         longest = max(logs, key=_length)
