@@ -14,6 +14,9 @@ from feitian_sim.kernel import Simulation
 
 Undo = Callable[[], None]
 
+#: The product of many overlapping slowdowns would overflow. At this factor, a microsecond takes over eleven days.
+_MAX_SLOW_FACTOR = 1e12
+
 
 @dataclass(frozen=True, slots=True)
 class LinkEffect:
@@ -91,5 +94,5 @@ class FaultContext:
         return undo
 
     def slow_factor(self, name: str) -> float:
-        """How many times slower all faults together make ``name``; 1.0 without any."""
-        return prod(self.slow_factors.of(name), start=1.0)
+        """How many times slower all faults together make ``name``; 1.0 without any, and at most 10^12."""
+        return min(prod(self.slow_factors.of(name), start=1.0), _MAX_SLOW_FACTOR)

@@ -150,7 +150,8 @@ def _column_name(name: str) -> str:
 
 def _column(name: str, values: Sequence[Any]) -> Column:
     if name.endswith("_ns"):
-        return np.array(values, dtype=np.int64) / SECOND
+        # Not through int64, which ends at 292 years.
+        return np.array(values, dtype=np.float64) / SECOND
     first = values[0]
     if isinstance(first, bool):
         return np.array(values, dtype=np.bool_)

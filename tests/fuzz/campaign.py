@@ -139,7 +139,8 @@ def _report(records: list[Record], folder: Path) -> None:
     print(
         f"{len(records)} scenarios: {statuses['accepted']} passed ({statuses['accepted'] / total:.0%}; "
         f"{sum(record['capped'] for record in records)} ended at the event cap), {statuses['rejected']} rejected, "
-        f"{statuses['finding']} with findings; {sum(record['case_cpu_s'] for record in records) / total:.2f} CPU-s each, "
+        f"{statuses['abandoned']} abandoned as too slow, {statuses['finding']} with findings; "
+        f"{sum(record['case_cpu_s'] for record in records) / total:.2f} CPU-s each, "
         f"{sum(record['cpu_s'] for record in records) / 60:.1f} CPU minutes with shrinking"
     )
     reached = {name for record in records if record["status"] != "rejected" for name in record["reached"]}
@@ -162,7 +163,7 @@ def _replay_all(path: Path) -> int:
         except BrokenProcessPool:
             worker, verdict = _worker(), Verdict("finding", "it killed its process")
         failing += verdict.status == "finding"
-        print(f"{verdict.status:9}{file.name}  {verdict.cause or verdict.detail.partition(chr(10))[0]}", flush=True)
+        print(f"{verdict.status:10}{file.name}  {verdict.cause or verdict.detail.partition(chr(10))[0]}", flush=True)
     worker.shutdown()
     print(f"{failing} of {len(files)} still fail")
     return int(failing > 0)

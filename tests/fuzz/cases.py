@@ -325,7 +325,7 @@ def _add_references(values: Values, scenario: Node) -> None:
     values.references = {
         **dict.fromkeys(("machine", "machines", "peer", "by", "sample_machines", "groups", "source", "target"), machines),
         **dict.fromkeys(("role", "among"), ["pangu.chunkserver"] if is_batched else [*roles, "kuafu.proxy"]),
-        **dict.fromkeys(("figure", "figures"), list(FIGURES)),
+        **dict.fromkeys(("figure", "figures"), tuple(FIGURES)),
         **dict.fromkeys(("flavour", "flavours.*"), ("small", "large")),
         **dict.fromkeys(("version", "understands"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,

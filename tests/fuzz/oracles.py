@@ -34,12 +34,15 @@ EVENT_CAP = 25_000
 STALL_EVENTS = 200_000
 #: Code that takes this many CPU seconds outside the event loop, or for one slice of events, is reported as stuck.
 STUCK_CPU_S = 6
+#: A case that still advances after this many CPU seconds is abandoned without a finding.
+CASE_CPU_S = 8
 _SLICE_EVENTS = 500
+_TICK_S = 0.5
 
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The result of a case. ``status``: accepted, rejected or finding; findings with one ``cause`` are one group."""
+    """The result of a case. ``status``: accepted, rejected, abandoned or finding; ``cause`` groups findings."""
 
     status: str
     cause: str = ""
@@ -50,6 +53,10 @@ class Verdict:
 
 class _Finding(BaseException):
     """Ends a command at once; no handler of the command catches it. Its arguments are the cause and the detail."""
+
+
+class _AbandonedError(BaseException):
+    """Ends a command that advances, but too slowly to be evaluated."""
 
 
 def evaluate(case: Case) -> Verdict:
@@ -64,6 +71,8 @@ def evaluate(case: Case) -> Verdict:
                 code = invoke([case.command, str(file), *case.arguments, "--data", str(DATA), *more])
                 if code == ExitCode.DONE and case.command == "run":
                     monitor.replay(next(results.glob("*/scenario.resolved.yaml")))
+        except _AbandonedError:
+            return Verdict("abandoned")
         except _Finding as finding:
             return Verdict("finding", finding.args[0], finding.args[1].replace(f"{folder}/", ""))
     text = output.getvalue().replace(f"{folder}/", "")
@@ -82,6 +91,7 @@ class _Monitor:
         self.capped = self.has_rejected_run = False
         self._digests: list[str] = []
         self._progress_s = process_time()
+        self._deadline_s = self._progress_s + CASE_CPU_S
 
     @contextmanager
     def installed(self) -> Iterator[None]:
@@ -100,6 +110,8 @@ class _Monitor:
                 process(sim, _SLICE_EVENTS)
                 if sim.event_count - events < _SLICE_EVENTS:
                     return None
+                if sim.now > now and process_time() > self._deadline_s:
+                    raise _AbandonedError
                 at_instant = at_instant + _SLICE_EVENTS if sim.now == now else 0
                 if at_instant >= STALL_EVENTS:
                     raise _Finding(f"time stands still in {_next_callback(sim)}", f"{at_instant} events at {now} ns")
@@ -135,7 +147,7 @@ class _Monitor:
             stack.enter_context(patch.object(error_handler, "explained", checked_explained))
             stack.callback(signal.signal, signal.SIGPROF, signal.signal(signal.SIGPROF, self._check_progress))
             stack.callback(signal.setitimer, signal.ITIMER_PROF, 0)
-            signal.setitimer(signal.ITIMER_PROF, 0.5, 0.5)
+            signal.setitimer(signal.ITIMER_PROF, _TICK_S, _TICK_S)
             yield
 
     def replay(self, resolved: Path) -> None:
@@ -155,12 +167,13 @@ class _Monitor:
         # Importing, compiling and drawing take long whatever the scenario is.
         if any(re.search(r"importlib\._boot|/numba/|/matplotlib/", entry.filename) for entry in frames):
             self._progress_s = process_time()
+            self._deadline_s += _TICK_S
         elif process_time() - self._progress_s > STUCK_CPU_S:
             ours = [entry for entry in frames if "/feitian_sim/" in entry.filename]
             # The innermost frame varies between samples; the innermost outside the kernel and the hardware seldom does.
             outer = [entry for entry in ours if not re.search("/(kernel|hardware)/", entry.filename)]
-            package = _place(outer[-1]).partition("/")[0] if outer else "the fuzzer"
-            raise _Finding(f"no progress in {package}", "".join(traceback.format_list(ours[-12:])))
+            module = _place(outer[-1]).partition(":")[0] if outer else "the fuzzer"
+            raise _Finding(f"no progress in {module}", "".join(traceback.format_list(ours[-12:])))
 
 
 def _finding(error: Exception) -> _Finding:

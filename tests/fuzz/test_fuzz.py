@@ -4,8 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import numpy as np
 import pytest
 
+from feitian_sim.experiments.answer.phases import fault_windows
+from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario.wiring import Platform, Ran
 from tests.fuzz import oracles
 from tests.fuzz.campaign import read_finding, write_finding
@@ -32,7 +35,7 @@ def test_a_finding_stays_fixed(file: Path):
     """The head of each file says whether it must be accepted or rejected, and with which words."""
     status, _, words = file.read_text(encoding="utf-8").partition("# Expected: ")[2].splitlines()[0].partition(": ")
     verdict = evaluate(read_finding(file))
-    assert (verdict.status, words in verdict.detail) == (status or "accepted", True), verdict
+    assert (verdict.status, words in verdict.detail) == (status, True), verdict
 
 
 def test_a_case_depends_only_on_its_seed_and_number():
@@ -92,3 +95,13 @@ def test_a_finding_is_shrunk_to_its_cause_and_can_be_read_again(tmp_path: Path):
     assert smaller.scenario == {"load": [{"b": 2}]}
     write_finding(tmp_path / "finding.yaml", smaller, verdict)
     assert read_finding(tmp_path / "finding.yaml") == smaller
+
+
+@pytest.mark.slow
+def test_many_faults_are_matched_with_their_ends_without_getting_stuck():
+    """Comparing each of 100,000 starts with each end took 10^10 steps."""
+    starts_s = np.arange(100_000.0)
+    names = dict.fromkeys(("fault", "kind", "target"), np.full(len(starts_s), "x", dtype=object))
+    tables = {"faults.started": names | {"time_s": starts_s}, "faults.ended": names | {"time_s": starts_s + 0.5}}
+    windows = fault_windows(Tables(tables.__getitem__, duration_s=1e6, warmup_s=0), 1e6)
+    assert [window.end_s for window in windows] == list(starts_s + 0.5)

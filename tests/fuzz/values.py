@@ -210,10 +210,10 @@ class Values:
             "bandwidth": (parse_bandwidth, "bit/s"),
             "frequency": (parse_frequency, "/s"),
         }.get(unit, (None, ""))
-        if parse and isinstance(default, str) and (scaled := round(parse(default) * self.pick(_FACTORS))):
-            # A default that is longer than the run would never be reached.
-            if unit != "time" or scaled < self.duration_ns:
-                return f"{scaled}{suffix}"
+        scaled = round(parse(default) * self.pick(_FACTORS)) if parse and isinstance(default, str) else 0
+        # A time that is longer than the run would never be reached.
+        if scaled and (unit != "time" or scaled < self.duration_ns):
+            return f"{scaled}{suffix}"
         if unit == "time":
             return self.time(0.1, 0.002, 0.02, 0.3, 0.6, 1)
         if unit == "frequency":
@@ -256,7 +256,7 @@ def _ascending(items: list[Any]) -> list[Any]:
     """Sorted if they are quantities of one unit, since ranges and edges must be."""
     for parse in (parse_ratio, float, parse_duration, parse_size, parse_bandwidth):
         try:
-            return sorted(items, key=lambda item: parse(str(item)))  # noqa: B023  (called at once)
+            return sorted(items, key=lambda item: parse(str(item)))
         except ValueError:
             continue
     return items

@@ -9,6 +9,7 @@ summary.
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
@@ -53,9 +54,10 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
     windows = []
     for fault, kind, target, time_s in _rows(started, "fault", "kind", "target", "time_s"):
         start_s = float(time_s)
-        later = [end_s for end_s in ends.get((str(fault), str(target)), []) if end_s >= start_s]
+        ends_s = ends.get((str(fault), str(target)), [])
+        first = bisect_left(ends_s, start_s)
         lasting = start_s if str(kind) in _MOMENTARY else duration_s
-        windows.append(Window(str(kind), str(target), start_s, later[0] if later else lasting))
+        windows.append(Window(str(kind), str(target), start_s, ends_s[first] if first < len(ends_s) else lasting))
     return tuple(windows)
 
 

@@ -105,6 +105,9 @@ class TableConfig(StrictModel):
             )
         if self.file is None and self.partitioned_by:
             raise ValueError(f"{self.name} has only statistics: such a table cannot be partitioned")
+        keys = [key.lower() for key in self.partitioned_by]
+        if repeated := next((key for key in keys if keys.count(key) > 1), None):
+            raise ValueError(f"partitioned_by of {self.name} names {repeated} twice: name each column once")
         if self.file is not None and self.statistics:
             raise ValueError(f"{self.name} has a file: its statistics are taken from there")
         return self
