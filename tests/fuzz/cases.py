@@ -52,7 +52,14 @@ _SECTIONS: dict[str, Node] = {
     },
     "rds": {
         "databases": [
-            {"name": "bank", "cores": 1, "memory": "64MiB", "disk": "1GiB", "dataset": {"kind": "bank"}},
+            {
+                "name": "bank",
+                "cores": 1,
+                "memory": "64MiB",
+                "disk": "1GiB",
+                "dataset": {"kind": "bank"},
+                "tables": [{"name": "notes"}],
+            },
         ]
     },
     "odps": {"tables": [{"name": "sales", "file": "sales.csv"}], "worker": {"cpu": 1, "memory": "1GiB"}},
@@ -375,6 +382,8 @@ def _fault(values: Values, kind: str) -> Node:
     elif kind == "network-message":
         # It has no trigger.
         return values.required(node, ("faults", 0))
+    elif kind == "operator-rolling-restart":
+        fault["target"] = {"role": values.pick(values.references["role"]), "mode": "all"}
     else:
         fault["target"] = _target(values, _FAULTS[kind].unit)
     for key in ("duration", "restart_after", "replace_after"):
@@ -385,8 +394,9 @@ def _fault(values: Values, kind: str) -> Node:
 
 
 def _operation(values: Values, kind: str) -> Node:
-    # The first machine of a rack usually runs a master, which must stay.
-    machines = [name for name in values.references["machine"] if not name.endswith("/m0")] or values.references["machine"]
+    # The first machines of the first three racks usually run the masters, which must stay.
+    masters = ("r0/m0", "r1/m0", "r2/m0")
+    machines = [name for name in values.references["machine"] if name not in masters] or values.references["machine"]
     given_keys = {"at": values.time(0.2, 0, 0.5), "target": {"machine": values.pick(machines)}}
     return values.required(kinds("operations")[kind], ("operations", 0), given_keys)
 

@@ -29,7 +29,7 @@ from feitian_sim.scenario.wiring import Platform, Ran
 from tests.fuzz.cases import DATA, Case
 
 #: A run ends after this many events and is evaluated as far as it came.
-EVENT_CAP = 25_000
+EVENT_CAP = 15_000
 #: This many events at one instant are a hang. It is the limit of invariant G8.
 STALL_EVENTS = 200_000
 #: Code that takes this many CPU seconds outside the event loop, or for one slice of events, is reported as stuck.

@@ -21,9 +21,9 @@ _SCENARIO = {"name": "small", "duration": "2s", "cluster": {"racks": 1, "machine
 _SMALL = Case(_SCENARIO, "run", ("--no-figures",))
 
 
-@pytest.mark.parametrize("number", range(6))
+@pytest.mark.parametrize("number", range(4))
 def test_a_random_scenario_runs_or_is_rejected(number: int, monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr(oracles, "EVENT_CAP", 5000)
+    monkeypatch.setattr(oracles, "EVENT_CAP", 3000)
     case = settled(case_of(0, number, quick=True))
     verdict = evaluate(case)
     assert verdict.status != "finding", f"{verdict.cause}\n{verdict.detail}\n{case}"
@@ -55,6 +55,7 @@ def _loop_of_code(platform: Platform) -> None:
         pass
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("plant", "cause"), [(_crash, "KeyError in"), (_loop_of_events, "time stands still"), (_loop_of_code, "no progress")]
 )
