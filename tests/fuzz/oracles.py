@@ -78,8 +78,9 @@ def evaluate(case: Case) -> Verdict:
     text = output.getvalue().replace(f"{folder}/", "")
     if code == ExitCode.DONE:
         return Verdict("accepted", capped=monitor.capped)
-    # A comparison exits with 4 if it rejects only some variants, while they run. Other errors were raised above.
-    if code == ExitCode.REFUSED or (code == 4 and monitor.has_rejected_run):
+    # Exit code 4 is a clear rejection of some variants. Only `compare` also uses it for runs that crash.
+    is_partly_rejected = code == ExitCode.SOME_FAILED and (case.command != "compare" or monitor.has_rejected_run)
+    if code == ExitCode.REFUSED or is_partly_rejected:
         return Verdict("rejected", detail=text[:400])
     return Verdict("finding", f"exit code {int(code)} of {case.command}", text[-1500:])
 
