@@ -10,12 +10,14 @@ import click
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
+from feitian_sim.cli.trust_option import trust_option
+from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
     from feitian_sim.experiments.why import Why
 
 
-@click.command("why", short_help="Find out why something happened: its causes, back to the fault.")
+@click.command("why", cls=ResultsCommand, short_help="Find out why something happened: its causes, back to the fault.")
 @click.argument("directory", type=click.Path(path_type=Path), metavar="DIR")
 @click.option("--request", metavar="[LOAD:]ROW", help="A request of a load: why it failed, was slow or was repeated.")
 @click.option("--job", metavar="NAME", help="A job of Fuxi: what held its end up.")
@@ -25,6 +27,7 @@ if TYPE_CHECKING:
 @click.option("--all", "unfolded", is_flag=True, help="Print every step.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 @click.option("-q", "--quiet", is_flag=True, help="Do not show progress.")
+@trust_option()
 def why_command(
     directory: Path, request: str | None, job: str | None, chunk: str | None, fact: str | None, run: int,
     unfolded: bool, as_json: bool, quiet: bool,

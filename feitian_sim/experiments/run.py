@@ -7,7 +7,6 @@ folder, marked as interrupted.
 
 from __future__ import annotations
 
-import shutil
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -16,6 +15,7 @@ from time import monotonic
 
 from feitian_sim.experiments import summary as summaries
 from feitian_sim.experiments.answer.answer import Answer, answer_of
+from feitian_sim.experiments.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.estimate_pieces import pieces_of
 from feitian_sim.experiments.event_files import recorder_for
@@ -25,12 +25,13 @@ from feitian_sim.experiments.results import BASE
 from feitian_sim.experiments.run_folder import run_folder, stored_tables, write_run
 from feitian_sim.experiments.single_run import run_once
 from feitian_sim.experiments.store import Building, building, refusing
+from feitian_sim.experiments.stored_scenario import copy_inputs
 from feitian_sim.experiments.summary import Summary, write_json
 from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.custom_parts import OwnPart
-from feitian_sim.scenario.inputs import imported_beside
+from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 TWIN = "twin"
@@ -135,8 +136,9 @@ def _simulate(
     runs = scenario.runs + (1 if scenario.twin else 0)
     reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, pieces_of(loaded) if listener else ())
     with refusing(folder.final):
-        (folder.path / "scenario.resolved.yaml").write_text(loaded.resolved_yaml(), encoding="utf-8")
+        write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
         copy_own_classes(loaded.policies, folder.path)
+        copy_inputs(loaded.portable_inputs, folder.path)
     for number in range(scenario.runs):
         done = run_once(loaded, number, reporter, None, recorder_for(options.events))
         with refusing(folder.final):
@@ -155,9 +157,9 @@ def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
         relative = Path(part.reference.rpartition(":")[0])
         if not relative.is_absolute() and ".." not in relative.parts:
             for file in (part.file, *imported_beside(part.file)):
-                target = (folder / relative).parent / file.relative_to(part.file.parent)
-                target.parent.mkdir(parents=True, exist_ok=True)
-                shutil.copyfile(file, target)
+                target = relative.parent / file.relative_to(part.file.parent)
+                make_folder(folder, *target.parent.parts)
+                write_file(folder, target.as_posix(), file.read_bytes())
 
 
 def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, began: Began) -> Experiment:
@@ -212,13 +214,11 @@ def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Beg
         return
     finished = {f"run={record.run:04}" for record in records}
     with refusing(folder.final):
-        for path in sorted(folder.path.iterdir()):
-            if path.name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json"):
-                shutil.rmtree(path) if path.is_dir() else path.unlink()
-        shutil.rmtree(folder.path / "runs" / TWIN, ignore_errors=True)
+        for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{TWIN}"):
+            remove(folder.path, name)
         for path in sorted((folder.path / "runs" / BASE).iterdir()):
             if path.name not in finished:
-                shutil.rmtree(path)
+                remove(folder.path, f"runs/{BASE}/{path.name}")
         _write_manifest(loaded, folder, records, began, "interrupted")
         kept = folder.keep_interrupted()
     error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
@@ -231,8 +231,9 @@ def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], 
         "config_hash": loaded.config_hash,
         "inputs": dict(loaded.inputs),
         "scenario_file": str(loaded.path),
+        "fault_lines": list(loaded.fault_lines),
         "base_dir": str(loaded.base_dir.absolute()),
-        "data_dirs": [str(path) for path in loaded.data_dirs if path.is_dir()],
+        "data_dirs": [str(path.absolute()) for path in loaded.data_dirs if path.is_dir()],
         "seed": scenario.seed,
         "runs": scenario.runs,
         "sim_duration_s": scenario.duration / SECOND,

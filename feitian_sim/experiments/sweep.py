@@ -8,7 +8,7 @@ others: it is listed, and the sweep reports it at the end. Finished runs are kep
 from __future__ import annotations
 
 import fnmatch
-import shutil
+import os
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -19,6 +19,7 @@ from typing import Any
 from feitian_sim.experiments import summary as summaries
 from feitian_sim.experiments.asked import asked
 from feitian_sim.experiments.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.drawings import keep_drawings
 from feitian_sim.experiments.executors import Engine, HereEngine
 from feitian_sim.experiments.goals import value_names
@@ -34,6 +35,7 @@ from feitian_sim.kernel import SECOND, EnvironmentRefusal
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
+from feitian_sim.trust import replaying
 
 #: Draws the figures of a sweep's folder into it; returns the files written. Passed in from the layer above.
 Render = Callable[[Path], list[Path]]
@@ -166,22 +168,28 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
         return complete(study, folder, outcomes, began, options.render)
 
 
+@replaying()
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
     """Carry out the missing runs of the sweep in, or beside, ``directory``.
 
-    Raises EnvironmentRefusal when there is none, or when its scenario has changed.
+    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its
+    scenario names code or outside files, unless the level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)
     began = Began.now()
     with building(root, name, take_up=True, keeping=True) as folder:
+        if present != folder.path and study.path.parent == present:
+            # The folder has moved, and the copy of the scenario with it.
+            study = planned(folder.path)
         outcomes = carried_out(study, folder, options, began, listener)
         return complete(study, folder, outcomes, began, options.render)
 
 
 def unfinished(directory: Path) -> tuple[Path, str, Path]:
     """Root and name of the result that ``directory`` is or will be, and the folder that has most of it now."""
-    directory = directory.absolute()
+    # The user may name a link to the folder; the names that are derived from it must not be links.
+    directory = Path(os.path.realpath(directory)) if directory.is_symlink() else directory.absolute()
     name = directory.name.removesuffix(".interrupted")
     if name.startswith(".") and name.endswith(".partial"):
         name = name.removesuffix(".partial")[1:]
@@ -189,7 +197,7 @@ def unfinished(directory: Path) -> tuple[Path, str, Path]:
     made = Building(final)
     for present in (made.path, made.interrupted, final):
         if present.is_dir():
-            return directory.parent, name, present
+            return directory.parent, name, check_tree(present)
     # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
     matching = fnmatch.filter(stopped_in(directory.parent), name)
     if len(matching) > 1:
@@ -212,6 +220,8 @@ def study_folder(output: Path, study: Study) -> Iterator[Building]:
     """The folder of a new study, with its plan."""
     with building(output, study.folder_name, keeping=True) as folder:
         with refusing(folder.final):
+            copy_own_classes(study.policies, folder.path)
+            study.write_source(folder.path)
             study.write_plan(folder.path)
         yield folder
 
@@ -232,7 +242,7 @@ def carried_out(
     outcomes: dict[int, Outcome] = {number: record for number, record in read.items() if record is not None}
     missing = {number: task for number, task in tasks.items() if number not in outcomes}
     for task in missing.values():
-        shutil.rmtree(task.run_folder, ignore_errors=True)
+        remove(folder.path, task.run_folder.relative_to(folder.path).as_posix())
     began_s, at_first = monotonic(), len(outcomes)
     try:
         for number, outcome in options.engine.outcomes(missing):
@@ -314,9 +324,8 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
     headers = [header for header, _ in columns.values()]
     values = [tuple(columns[key][1][value] for key, value in point.values) for point, _ in records]
     with refusing(folder.final):
-        (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
+        write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
         summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
-        copy_own_classes(study.policies, folder.path)
         summary = _summary(study, found, units)
         if render is None:
             keep_drawings(folder, summary)
@@ -328,12 +337,13 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
             "name": base.scenario.name,
             "config_hash": base.config_hash,
             "inputs": dict(base.inputs),
-            "scenario_file": str(base.path),
-            "base_dir": str(base.base_dir.absolute()),
-            "data_dirs": [str(path) for path in base.data_dirs if path.is_dir()],
+            "scenario_file": str(study.origin),
+            "base_dir": str(study.origin.parent),
+            "data_dirs": [str(path.absolute()) for path in base.data_dirs if path.is_dir()],
             "seed": base.scenario.seed,
             "runs": base.scenario.runs,
             "axes": {key: list(given) for key, given in axes.items()},
+            "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
             "cpu_seconds_of_points": [{**dict(point.values), "cpu_seconds": one.cpu_seconds} for point, one in records],
             "sim_duration_s": base.scenario.duration / SECOND,
         }

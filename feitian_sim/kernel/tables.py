@@ -56,6 +56,10 @@ class FactTables:
         """The kinds seen so far, sorted."""
         return tuple(sorted(self._tables))
 
+    def column_names(self, kind: str) -> tuple[str, ...]:
+        """The names of the columns of a kind that was seen, without building them."""
+        return ("time_s", *map(_column_name, self._tables[kind].names))
+
     def row(self, kind: str, number: int) -> dict[str, Any]:
         """The fields of one fact, by its place in the table of its kind."""
         table = self._tables[kind]
@@ -146,7 +150,8 @@ def _column_name(name: str) -> str:
 
 def _column(name: str, values: Sequence[Any]) -> Column:
     if name.endswith("_ns"):
-        return np.array(values, dtype=np.int64) / SECOND
+        # Not through int64, which ends at 292 years.
+        return np.array(values, dtype=np.float64) / SECOND
     first = values[0]
     if isinstance(first, bool):
         return np.array(values, dtype=np.bool_)

@@ -501,7 +501,7 @@ class PanguConfig(StrictModel):
         """Setting one key of the log must not reset the others to those of a log that elects its own leader."""
         if not isinstance(given, dict):
             return given
-        return {**_master_log().model_dump(mode="json", exclude_unset=True), **given}
+        return {**_master_log().model_dump(mode="json", exclude_defaults=True), **given}
 
     @field_validator("redundancy")
     @classmethod
@@ -514,6 +514,11 @@ class PanguConfig(StrictModel):
             # The model is frozen, and nobody has seen it yet.
             object.__setattr__(self, "replicas", self.scheme.width)
         return self
+
+    @property
+    def tolerated_losses(self) -> int:
+        """The number of servers whose loss all data survives, both while it is replicated and once it is coded."""
+        return min(self.replicas, self.scheme.fewest_fatal) - 1
 
     @property
     def scheme(self) -> Redundancy:

@@ -10,16 +10,19 @@ import csv
 import json
 import math
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from hashlib import blake2b
 from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments import manifest
+from feitian_sim.experiments.confinement import text_file, write_file
 from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
+from feitian_sim.experiments.repetition import recorded_dirs
 from feitian_sim.experiments.run import copy_own_classes
 from feitian_sim.experiments.store import building, refusing
+from feitian_sim.experiments.stored_scenario import copy_inputs, input_dirs
 from feitian_sim.experiments.study import Axes, Point, axes_of, points_of
 from feitian_sim.experiments.summary import write_json
 from feitian_sim.kernel import ScenarioError, SimulatedError
@@ -27,6 +30,8 @@ from feitian_sim.pangu.durability.estimates import Amount
 from feitian_sim.pangu.durability.verdict import Finding
 from feitian_sim.scenario import Loaded, load
 from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.trust import replaying
 
 DOCUMENT = "durability.json"
 #: Default number of simulated runs: the fewest that give traffic and repair times a useful interval.
@@ -45,6 +50,8 @@ class Options:
     runs: int | None = None
     target: float | None = None
     data: tuple[Path, ...] = ()
+    #: To repeat a study from its resolved scenario: the settings of each variant, in place of the values of its axes.
+    resolved_overrides: tuple[tuple[str, ...], ...] = ()
 
 
 def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda _: None) -> dict[str, Any]:
@@ -90,9 +97,11 @@ def _variants(path: Path, options: Options) -> tuple[Loaded, Axes, list[tuple[Po
     runs = RUNS if options.runs is None and base.scenario.runs == 1 else options.runs
     base = load(path, options.overrides, options.seed, runs, options.data)
     axes = axes_of(base, options.axes) if options.axes or base.scenario.sweep else {}
+    points = points_of(axes)
+    settings = dict(zip(points, options.resolved_overrides, strict=False))
     variants = [
-        (point, load(path, (*options.overrides, *point.overrides), options.seed, runs, options.data))
-        for point in points_of(axes)
+        (point, load(path, (*options.overrides, *settings.get(point, point.overrides)), options.seed, runs, options.data))
+        for point in points
     ]
     for _, loaded in variants:
         checked_horizon_ns(loaded)
@@ -183,8 +192,10 @@ def study(
     with building(output, name) as folder:
         document = assessed(path, options, tell)
         with refusing(folder.final):
-            (folder.path / "scenario.resolved.yaml").write_text(base.resolved_yaml(), encoding="utf-8")
+            write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
             copy_own_classes(tuple(part for _, loaded in variants for part in loaded.policies), folder.path)
+            for _, loaded in variants:
+                copy_inputs(loaded.portable_inputs, folder.path)
             write_json(folder.path / DOCUMENT, document)
             _write_csv(folder.path / "summary.csv", document)
             if render is not None:
@@ -195,21 +206,25 @@ def study(
                 scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
                 data_dirs=[str(one.absolute()) for one in options.data],
             )  # fmt: skip
+            stored = base.resolved_data()
+            written["resolved_overrides"] = [resolved_overrides(stored, loaded.scenario) for _, loaded in variants]
             written |= {"digest": document["digest"], "files": manifest.file_hashes(folder.path)}
             write_json(folder.path / "manifest.json", written)
         return document, folder.commit()
 
 
+@replaying()
 def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
     """The digest of the study in a folder with this manifest, made again from its resolved scenario."""
     axes = {key: tuple(values) for key, values in about["axes"].items()}
-    options = Options(axes=axes, runs=about["runs"], data=tuple(map(Path, (about["base_dir"], *about["data_dirs"]))))
+    options = Options(axes=axes, runs=about["runs"], data=input_dirs(folder, recorded_dirs(about)))
+    options = replace(options, resolved_overrides=tuple(map(tuple, about.get("resolved_overrides", ()))))
     return str(assessed(folder / "scenario.resolved.yaml", options)["digest"])
 
 
 def _write_csv(path: Path, document: Mapping[str, Any]) -> None:
     units = {one["name"]: one["unit"] for one in document["metrics"]}
-    with path.open("w", encoding="utf-8", newline="") as file:
+    with text_file(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(
             [*document["axes"], "metric", "value", "low", "high", "unit", "effective_samples", "method", "left_out"]

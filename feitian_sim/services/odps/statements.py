@@ -20,6 +20,11 @@ from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.odps.warehouse import Warehouse
 
 Done = Callable[[], object]
+#: Maximum estimated output of a stage, in bytes. Source: sizes and times derived from it must fit into 64 bits.
+_MAX_STAGE_BYTES = 1e17
+#: Maximum result of a query that runs by size, in bytes. Source: own assumption; each of its 1.5 million chunks is
+#: simulated.
+_MAX_RESULT_BYTES = 1e14
 
 
 class Statements:
@@ -58,6 +63,7 @@ class Statements:
         statement = compiled.statement
         if isinstance(statement, s.CreateTable) and self._is_there(asked, statement, call):
             return
+        _check_size(compiled)
         query = Query(asked.token, asked.project, asked.user, asked.text, self._sim.now)
         if compiled.plan is not None and not isinstance(statement, s.Explain):
             without = [name for name, stored in compiled.tables.items() if not stored.table.has_rows]
@@ -66,6 +72,12 @@ class Statements:
                     errors.NO_ROWS,
                     f"of {', '.join(without)} only statistics are known, so there is no answer: give the table a file, "
                     "or do not ask for answers",
+                )
+            if isinstance(statement, s.Insert) and statement.dynamic and without:
+                raise OdpsError(
+                    errors.NO_ROWS,
+                    f"of {', '.join(without)} only statistics are known, so the values of {', '.join(statement.dynamic)} "
+                    "are not: give the table a file, or give each partition column a value",
                 )
             self._queries.run(query, compiled, call)
             return
@@ -171,6 +183,21 @@ class Statements:
             return
         partitions = [replace(one, changed_ns=self._sim.now) for one in asked.partitions]
         self._warehouse.change("upload", asked.table, partitions, then=lambda: call.reply(m.Committed()))
+
+
+def _check_size(compiled: Compiled) -> None:
+    """Reject a query whose estimated output cannot be simulated, as that of a cross join of large tables."""
+    if compiled.plan is None:
+        return
+    writes_estimate = not compiled.has_rows and not isinstance(compiled.statement, s.Explain)
+    for stage in compiled.plan.stages:
+        max_bytes = _MAX_RESULT_BYTES if writes_estimate and stage is compiled.plan.stages[-1] else _MAX_STAGE_BYTES
+        if stage.bytes_estimate > max_bytes:
+            raise OdpsError(
+                errors.SEMANTICS,
+                f"line 1, column 1: stage {stage.name} would write about {stage.bytes_estimate:.0e} bytes, and its "
+                f"maximum is {max_bytes:.0e}; is a join condition missing?",
+            )
 
 
 def _described(stored: StoredTable) -> tuple[tuple[str, ...], ...]:
