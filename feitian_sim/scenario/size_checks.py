@@ -133,6 +133,8 @@ def _of_table_load(scenario: Scenario, path: KeyPath, load: Any) -> Iterator[_Li
         if any(table.name == load.table and table.records for table in scenario.ots.tables):
             # The records exist, and the load may only read them.
             return
+        assert load.fieldcount is not None, "without a property file the preset sets it"
+        assert load.fieldlength is not None, "without a property file the preset sets it"
         key, cell_bytes = (*path, "fieldlength"), load.fieldlength
         row_bytes = record_bytes(table_prefix(load.table), load.fieldcount, cell_bytes)
     elif isinstance(load, TableHistoryLoad):
