@@ -30,9 +30,9 @@ from feitian_sim.trust import announcing
 if TYPE_CHECKING:
     from pathlib import Path
 
-    from feitian_sim.experiments.comparison_results import ComparisonResults
     from feitian_sim.experiments.durability.results import DurabilityResults
-    from feitian_sim.experiments.results import Results
+    from feitian_sim.experiments.results.comparison_results import ComparisonResults
+    from feitian_sim.experiments.results.reader import Results
     from feitian_sim.runtime.subsystem import Subsystem
 
 __all__ = ["compare", "durability", "load", "run"]
@@ -61,7 +61,7 @@ def run(
     """
     from pathlib import Path
 
-    from feitian_sim.experiments import run as experiment
+    from feitian_sim.experiments.runs import run as experiment
     from feitian_sim.report import report
     from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
@@ -100,10 +100,10 @@ def compare(
     """
     from pathlib import Path
 
-    from feitian_sim.experiments import compare as comparing
-    from feitian_sim.experiments.comparison_results import ComparisonResults
-    from feitian_sim.experiments.executors import engine_of
-    from feitian_sim.experiments.sweep import SweepOptions
+    from feitian_sim.experiments.results.comparison_results import ComparisonResults
+    from feitian_sim.experiments.runs.executors import engine_of
+    from feitian_sim.experiments.studies import compare as comparing
+    from feitian_sim.experiments.studies.sweep import SweepOptions
     from feitian_sim.report import ComparisonPlots, render_study
 
     options = SweepOptions(
@@ -153,7 +153,7 @@ def durability(
 
 def load(directory: str | Path) -> Results:
     """Open a results folder."""
-    from feitian_sim.experiments.results import Results
+    from feitian_sim.experiments.results.reader import Results
     from feitian_sim.report import Plots
 
     return Results(directory, plots=Plots)

@@ -19,12 +19,12 @@ from pathlib import Path
 from time import process_time
 
 from feitian_sim.cli import init
-from feitian_sim.experiments.compare import compare
-from feitian_sim.experiments.estimate import estimate
-from feitian_sim.experiments.run import Options, Render, run
-from feitian_sim.experiments.same_code import source_hash
-from feitian_sim.experiments.study import axes_of, points_of
-from feitian_sim.experiments.sweep import SweepOptions, Swept, sweep
+from feitian_sim.experiments.estimate.estimate import estimate
+from feitian_sim.experiments.runs.run import Options, Render, run
+from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.studies.compare import compare
+from feitian_sim.experiments.studies.study import axes_of, points_of
+from feitian_sim.experiments.studies.sweep import SweepOptions, Swept, sweep
 from feitian_sim.kernel import MissingDataError, ScenarioError
 from feitian_sim.scenario import Loaded, load
 from tests.digests import SCENARIOS, path_of, shipped

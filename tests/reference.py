@@ -18,7 +18,7 @@ from functools import partial
 from importlib.metadata import version
 from pathlib import Path
 
-from feitian_sim.experiments.validate import FAILED, Validated, left_out_rows, validate
+from feitian_sim.experiments.validation.validate import FAILED, Validated, left_out_rows, validate
 from feitian_sim.report import render_study, report
 from feitian_sim.scenario import load
 from tests.digests import SCENARIOS, path_of

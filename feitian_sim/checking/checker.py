@@ -9,12 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 
-from feitian_sim.checking.catalogue import invariants_for
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.determinism_guard import PortsOnly
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.probes import Probes
 from feitian_sim.kernel import FactBus
+from feitian_sim.scenario.invariants import invariants_for
 
 
 class Checker:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from feitian_sim.checking.file_system_model import FileSystem, parent
 from feitian_sim.checking.history import History, Operation
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.models import Deterministic, Refusal, RowGroup, TreeNode
+from feitian_sim.pangu.invariants.file_system_model import FileSystem, parent
 
 #: Operations on files, whose names are the same in the model.
 _FILES = ("create", "write", "delete", "undelete", "rename", "exists", "snapshot", "truncate", "size", "open", "close")

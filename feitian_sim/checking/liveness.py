@@ -10,9 +10,9 @@ from collections.abc import Iterator
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.coordination import TreeIsAsCommanded
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.memberships import KnowsMembers
+from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 
 #: The most elections of a group that are accepted after the bound.
 _ELECTIONS = 2

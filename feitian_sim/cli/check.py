@@ -87,8 +87,8 @@ def check_command(
     """
     from feitian_sim.experiments.check.seed_search import fails_by_itself, hunt, refuse_idle_invariants
     from feitian_sim.experiments.check.trial import Arena
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.store import probe, refusing
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.results.store import probe, refusing
     from feitian_sim.scenario import load
 
     # All is checked now, and not when a search of hours has come to a wrong file, or has found a failure to write.
@@ -213,8 +213,8 @@ def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
 
 
 def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
-    from feitian_sim.checking.catalogue import known_invariants
     from feitian_sim.experiments.check.seed_search import ENOUGH_SEEDS, remedies
+    from feitian_sim.scenario.invariants import known_invariants
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     path = arena.loaded.path
@@ -265,7 +265,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
 
 def _document(checked: _Checked) -> dict[str, Any]:
     from feitian_sim.experiments.check.seed_search import remedies
-    from feitian_sim.experiments.manifest import total_digest
+    from feitian_sim.experiments.results.manifest import total_digest
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     paths = {one.finding.seed: (str(one.path), one) for one in kept}

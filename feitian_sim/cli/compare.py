@@ -19,9 +19,9 @@ from feitian_sim.cli.summary import shown_path
 from feitian_sim.cli.untrusted_input import print_message, reading_results
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.compare import Compared
-    from feitian_sim.experiments.comparison import Comparison
-    from feitian_sim.experiments.comparison_table import TableCell, TableRow
+    from feitian_sim.experiments.studies.compare import Compared
+    from feitian_sim.experiments.studies.comparison import Comparison
+    from feitian_sim.experiments.studies.comparison_table import TableCell, TableRow
 
 #: The screen that the result should fit on.
 _LINES, _COLUMNS = 30, 100
@@ -61,8 +61,8 @@ def compare_command(paths: tuple[Path, ...], as_json: bool, metrics: tuple[str, 
     mean over runs and its difference to the baseline, in brackets if the 95 % interval includes zero. * marks a variant
     that meets the expectations and is significantly better than all others. `feitian explain METRIC` explains a number.
     """
-    from feitian_sim.experiments.compare import compare_results
-    from feitian_sim.experiments.results import Results
+    from feitian_sim.experiments.results.reader import Results
+    from feitian_sim.experiments.studies.compare import compare_results
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario.metrics import library
 
@@ -89,11 +89,11 @@ def _compare_file(
     quiet: bool,
 ) -> ExitCode:  # fmt: skip
     from feitian_sim.cli.sweep import dry_run_of, sweep_figures, warn_of
-    from feitian_sim.experiments.compare import RUNS, Precision, compare
-    from feitian_sim.experiments.executors import engine_of
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.sweep import SweepOptions
-    from feitian_sim.scenario.overrides import split_axes
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.executors import engine_of
+    from feitian_sim.experiments.studies.compare import RUNS, Precision, compare
+    from feitian_sim.experiments.studies.sweep import SweepOptions
+    from feitian_sim.scenario.source.overrides import split_axes
 
     overrides, axes = split_axes((*settings, *varied))
     options = SweepOptions(
@@ -134,7 +134,7 @@ def _share(text: str) -> float:
 
 
 def _say(comparison: Comparison, done: Compared | None, metrics: tuple[str, ...], as_json: bool) -> None:
-    from feitian_sim.experiments.comparison_table import main_rows
+    from feitian_sim.experiments.studies.comparison_table import main_rows
 
     if metrics:
         comparison = replace(comparison, show=metrics)
@@ -192,7 +192,7 @@ def _cell_text(cell: TableCell, detail: int | None) -> str:
 
 
 def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
-    from feitian_sim.experiments.summary import definitions_of
+    from feitian_sim.experiments.results.summary import definitions_of
     from feitian_sim.scenario.metrics import library
 
     document = comparison.document(definitions_of(tuple(library())))

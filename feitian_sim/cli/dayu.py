@@ -21,8 +21,8 @@ from feitian_sim.trust import Trust, trusting
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
     from feitian_sim.dayu.plan import Batch
-    from feitian_sim.experiments.rollout import Source, Steered
-    from feitian_sim.experiments.rollout_history import OpenGate, RolloutHistory
+    from feitian_sim.experiments.rollouts.rollout import Source, Steered
+    from feitian_sim.experiments.rollouts.rollout_history import OpenGate, RolloutHistory
     from feitian_sim.scenario.rollouts import PlannedRollout
 
 ANSWERS = ("go", "pause", "rollback", "stop")
@@ -76,7 +76,7 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_j
 
     A rollout that Dayu would refuse is shown with its line, as by `feitian lint`.
     """
-    from feitian_sim.experiments.rollout import Source
+    from feitian_sim.experiments.rollouts.rollout import Source
     from feitian_sim.scenario.rollouts import planned
 
     loaded = Source(file, overrides, data).load()
@@ -167,7 +167,7 @@ def apply_command(
     can be left at any gate and taken up again by the same command. Each answer repeats the run up to its gate, and the
     last run has the same digest as one that knew all answers.
     """
-    from feitian_sim.experiments.rollout import Source, apply
+    from feitian_sim.experiments.rollouts.rollout import Source, apply
 
     source, render = Source(file, overrides, data, output), _render(no_figures)
     given = cast("tuple[Answer, ...]", answers)
@@ -190,7 +190,7 @@ def _asked() -> str:
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool) -> None:
     """Show what the rollout folder of FILE, or DIR itself, has kept: rollouts, answers, and the open gate."""
-    from feitian_sim.experiments.rollout import Source, kept_at
+    from feitian_sim.experiments.rollouts.rollout import Source, kept_at
 
     source = Source(file, overrides, data, output)
     found = kept_at(source)
@@ -210,7 +210,7 @@ def rollback_command(
 ) -> ExitCode:
     """Answer the open gate of FILE with a rollback. If the run has ended, it goes on with an order for the versions
     from before."""
-    from feitian_sim.experiments.rollout import Source, roll_back
+    from feitian_sim.experiments.rollouts.rollout import Source, roll_back
 
     source = Source(file, overrides, data, output)
     found = _simulated(quiet, partial(roll_back, source, _render(no_figures)))
@@ -234,8 +234,8 @@ def serve_command(
     rollout folder, as those of `feitian dayu apply --step` are: the two can take turns.
     """
     from feitian_sim.cli.explore import open_in_browser
-    from feitian_sim.experiments.rollout import Source, taken_up
-    from feitian_sim.experiments.signals import interruptible
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.rollouts.rollout import Source, taken_up
     from feitian_sim.report.console import server
 
     source, render, token = Source(file, overrides, data, output), _render(no_figures), server.new_token()
@@ -256,7 +256,7 @@ def serve_command(
 
 
 def _simulated(quiet: bool, work: Callable[[Any], Steered]) -> Steered:
-    from feitian_sim.experiments.signals import interruptible
+    from feitian_sim.experiments.results.signals import interruptible
 
     with interruptible(), shown_progress(quiet) as listener:
         return work(listener)
@@ -344,7 +344,7 @@ def _outcome(rollout: RolloutHistory) -> str:
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
     """Rows of a rollout, one for all batches of a role that went alike. Packages that arrived are left out."""
     from feitian_sim.dayu.plan import PACKAGE
-    from feitian_sim.experiments.rollout_history import reached
+    from feitian_sim.experiments.rollouts.rollout_history import reached
 
     shown = [batch for batch in rollout.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     for (role, version, verdict, found), same in groupby(

@@ -14,7 +14,7 @@ from feitian_sim.cli.trust_option import trust_option
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.diff import Diff
+    from feitian_sim.experiments.replay.diff import Diff
 
 _REMARKS_MOST = 6
 
@@ -50,8 +50,8 @@ def _pairs(directories: tuple[Path, ...]) -> list[tuple[Path, Path]]:
 
 
 def _told(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
-    from feitian_sim.experiments.diff import diff
-    from feitian_sim.experiments.signals import interruptible
+    from feitian_sim.experiments.replay.diff import diff
+    from feitian_sim.experiments.results.signals import interruptible
 
     with interruptible(), shown_progress(quiet) as listener:
         found = diff(first, second, listener)
@@ -63,7 +63,7 @@ def _told(first: Path, second: Path, as_json: bool, quiet: bool) -> ExitCode:
 
 
 def _print(found: Diff) -> None:
-    from feitian_sim.experiments.divergence import divergence_words, fact_words
+    from feitian_sim.experiments.replay.divergence import divergence_words, fact_words
 
     click.echo(f"A  {found.directories[0]}\nB  {found.directories[1]}")
     for remark in found.remarks[:_REMARKS_MOST]:

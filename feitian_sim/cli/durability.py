@@ -47,8 +47,8 @@ def durability_command(
     variant reaches the target, 2 when no variant has an answer, and 4 when some have none.
     """
     from feitian_sim.experiments.durability.study import Options, study
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.scenario.overrides import split_axes
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.scenario.source.overrides import split_axes
 
     named = [f"durability.{key}={value}" for key, value in (("horizon", horizon), ("method", method)) if value]
     overrides, axes = split_axes((*settings, *varied, *named))

@@ -21,8 +21,8 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
 
     The beginning is simulated for about ten seconds, so a short run is measured as a whole.
     """
-    from feitian_sim.experiments.estimate import estimate
-    from feitian_sim.experiments.study import axes_of, points_of
+    from feitian_sim.experiments.estimate.estimate import estimate
+    from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
     loaded = load(file, overrides, runs=runs, data=(data,) if data is not None else ())

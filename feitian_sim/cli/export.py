@@ -29,7 +29,7 @@ def export_command() -> None:
 def wfformat_command(directory: Path, job: str | None, output: Path | None) -> None:
     """Write a job from the results folder DIR as a WfFormat document."""
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.store import locate, refusing
+    from feitian_sim.experiments.results.store import locate, refusing
     from feitian_sim.report.wfformat import write_job
 
     folder = locate(directory)
@@ -58,8 +58,8 @@ def perfetto_command(
     from feitian_sim.cli.output import print_json
     from feitian_sim.cli.progress import shown_progress
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.call_recording import CallRecording, record_calls
-    from feitian_sim.experiments.signals import interruptible
+    from feitian_sim.experiments.replay.call_recording import CallRecording, record_calls
+    from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.report.perfetto import check_installed, write_trace
     from feitian_sim.report.stored_run import StoredRun
 

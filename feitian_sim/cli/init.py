@@ -48,8 +48,8 @@ def init_command(place: Path, template: str) -> None:
     there = next((path for path in paths if path.exists()), None)
     if there is not None:
         raise click.UsageError(f"{there} exists already and is not overwritten: choose another name, or move it away")
-    from feitian_sim.experiments.confinement import make_folder, write_file
-    from feitian_sim.experiments.store import refusing
+    from feitian_sim.experiments.results.confinement import make_folder, write_file
+    from feitian_sim.experiments.results.store import refusing
 
     with refusing(paths[0].parent):
         make_folder(paths[0].parent)

@@ -23,8 +23,8 @@ def lint_command(files: tuple[Path, ...], as_json: bool) -> ExitCode:
 
     Python code that a scenario names (file.py:Class) is not executed without --trust; a note marks each such class.
     """
+    from feitian_sim.runtime.lint import Problem, ScenarioProblems
     from feitian_sim.scenario import load
-    from feitian_sim.scenario.problems import Problem, ScenarioProblems
 
     problems: list[tuple[str, Problem]] = []
     for file in files:
@@ -51,7 +51,7 @@ def _counted(count: int, noun: str) -> str:
 
 
 def _row(level: str, problem: object) -> dict[str, object]:
-    from feitian_sim.scenario.problems import Problem
+    from feitian_sim.runtime.lint import Problem
 
     assert isinstance(problem, Problem)
     place = problem.position

@@ -12,7 +12,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import number, print_json, print_table, quantity
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.place import Placed
+    from feitian_sim.experiments.studies.place import Placed
     from feitian_sim.pangu.survey.bursts import BurstRisk
     from feitian_sim.pangu.survey.measures import Movement, Spread
     from feitian_sim.pangu.survey.survey import Survey
@@ -36,11 +36,11 @@ def place_command(
     cluster grows. Nothing is simulated; `feitian explain pangu.burst_loss_ratio` explains a number. The exit
     code is 4 when some policies could not place the dataset.
     """
-    from feitian_sim.experiments.place import ineffective_axes, placed
-    from feitian_sim.experiments.study import axes_of
+    from feitian_sim.experiments.studies.place import ineffective_axes, placed
+    from feitian_sim.experiments.studies.study import axes_of
     from feitian_sim.kernel import ScenarioError
     from feitian_sim.scenario import load
-    from feitian_sim.scenario.overrides import split_axes
+    from feitian_sim.scenario.source.overrides import split_axes
 
     overrides, axes = split_axes((*settings, *varied))
     folders = (data,) if data else ()
@@ -65,7 +65,7 @@ def place_command(
 
 
 def _print(found: list[Placed]) -> None:
-    from feitian_sim.experiments.place import cheapest, deciding_burst, safest
+    from feitian_sim.experiments.studies.place import cheapest, deciding_burst, safest
 
     by_label = {variant.label: variant.survey for variant in found}
     failures = deciding_burst(found)

@@ -12,8 +12,8 @@ import click
 from feitian_sim.cli.output import quantity
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.progress import Listener, Progress
-    from feitian_sim.experiments.sweep import Told
+    from feitian_sim.experiments.runs.progress import Listener, Progress
+    from feitian_sim.experiments.studies.sweep import Told
 
 #: Shortest time between two lines without a terminal, so that logs of CI systems stay short.
 _LINE_EVERY_S = 15.0

@@ -45,7 +45,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
         return [(figure.name, figure.unit, figure.definition) for figure in (*FIGURES.values(), *GIVEN.values())]
     if kind == "invariants":
-        from feitian_sim.checking.catalogue import known_invariants
+        from feitian_sim.scenario.invariants import known_invariants
 
         return sorted((one.id, one.claim) for one in known_invariants())
     if kind == "policies":

@@ -38,7 +38,7 @@ def plot_command(directories: tuple[Path, ...], formats: tuple[str, ...]) -> Non
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.store import locate, refusing
+    from feitian_sim.experiments.results.store import locate, refusing
     from feitian_sim.report import why_nothing
 
     folder = locate(directory)

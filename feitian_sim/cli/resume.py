@@ -33,8 +33,8 @@ def resume_command(
     With several folders, the finished ones are skipped.
     """
     from feitian_sim.cli.summary import shown_path
-    from feitian_sim.experiments.status import status_of
-    from feitian_sim.experiments.sweep import stopped_in
+    from feitian_sim.experiments.studies.status import status_of
+    from feitian_sim.experiments.studies.sweep import stopped_in
 
     left = [one for one in directories if len(directories) == 1 or status_of(one).state != "finished"]
     one_for_json(left, as_json)
@@ -51,16 +51,16 @@ def _resumed(
     directory: Path, jobs: int, engine: str, scheduler: str | None, no_figures: bool, as_json: bool, quiet: bool
 ) -> ExitCode:
     from feitian_sim.cli.sweep import answer, sweep_figures
-    from feitian_sim.experiments.executors import engine_of
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.sweep import SweepOptions, compared, resume
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.executors import engine_of
+    from feitian_sim.experiments.studies.sweep import SweepOptions, compared, resume
 
     options = SweepOptions(engine=engine_of(engine, jobs, scheduler), render=None if no_figures else sweep_figures)
     with interruptible(), told_of_runs(quiet) as listener:
         done = resume(directory, options, listener)
     if done.study.kind == "compare":
         from feitian_sim.cli.compare import answer_compared
-        from feitian_sim.experiments.compare import Compared
+        from feitian_sim.experiments.studies.compare import Compared
 
         return answer_compared(Compared(done, compared(done.study, done.found)), (), as_json)
     return answer(done, as_json)
@@ -77,7 +77,7 @@ def status_command(directories: tuple[Path, ...], as_json: bool) -> None:
 
 
 def _tell_status(directory: Path, as_json: bool) -> None:
-    from feitian_sim.experiments.status import status_of
+    from feitian_sim.experiments.studies.status import status_of
 
     found = status_of(directory)
     if as_json:

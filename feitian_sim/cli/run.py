@@ -14,7 +14,7 @@ from feitian_sim.cli.progress import shown_progress
 from feitian_sim.cli.summary import print_footer, print_summary
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.run import Experiment
+    from feitian_sim.experiments.runs.run import Experiment
 
 
 @click.command("run", short_help="Run a scenario and write its results.")
@@ -46,8 +46,8 @@ def run_command(
 
     Python code that FILE names (file.py:Class) is executed with your permissions, and its files are printed.
     """
-    from feitian_sim.experiments.run import Options, run
-    from feitian_sim.experiments.signals import interruptible
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.run import Options, run
 
     progress = ExitStack()
 
@@ -101,8 +101,8 @@ def draw(folder: Path) -> list[Path]:
 
 def run_document(done: Experiment) -> dict[str, Any]:
     """The JSON document of a run."""
-    from feitian_sim.experiments.manifest import SCHEMA_VERSION
-    from feitian_sim.experiments.summary import expectation_row, metric_row
+    from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
+    from feitian_sim.experiments.results.summary import expectation_row, metric_row
 
     return {
         "schema_version": SCHEMA_VERSION,

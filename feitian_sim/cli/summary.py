@@ -18,8 +18,8 @@ import click
 from feitian_sim.cli.output import quantity
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.run import Experiment
-    from feitian_sim.experiments.statistics import Estimate
+    from feitian_sim.experiments.results.statistics import Estimate
+    from feitian_sim.experiments.runs.run import Experiment
 
 MAX_LINES, _WIDTH = 30, 100
 #: Lines that :func:`print_footer` prints at most.

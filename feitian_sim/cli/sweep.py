@@ -15,10 +15,10 @@ from feitian_sim.cli.progress import told_of_runs
 from feitian_sim.cli.untrusted_input import print_message
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.manifest import RunRecord
-    from feitian_sim.experiments.study import Point
-    from feitian_sim.experiments.summary import Verdict
-    from feitian_sim.experiments.sweep import SweepOptions, Swept
+    from feitian_sim.experiments.results.manifest import RunRecord
+    from feitian_sim.experiments.results.summary import Verdict
+    from feitian_sim.experiments.studies.study import Point
+    from feitian_sim.experiments.studies.sweep import SweepOptions, Swept
 
 #: Number of metrics in the printed table; the figure shows more, summary.csv has all.
 _COLUMNS = 4
@@ -59,10 +59,10 @@ def sweep_command(
 
     All points use the same random draws. The exit code is 4 when some runs failed, 1 when an expectation did not hold.
     """
-    from feitian_sim.experiments.executors import engine_of
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.sweep import SweepOptions, sweep
-    from feitian_sim.scenario.overrides import split_axes
+    from feitian_sim.experiments.results.signals import interruptible
+    from feitian_sim.experiments.runs.executors import engine_of
+    from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
+    from feitian_sim.scenario.source.overrides import split_axes
 
     overrides, axes = split_axes(settings)
     options = SweepOptions(
@@ -125,7 +125,7 @@ def print_run_warnings(done: Swept) -> None:
 
 def warn_of(file: Path, options: SweepOptions) -> None:
     """Print the warnings for all points of a study before anything is run."""
-    from feitian_sim.experiments.study import axes_of, points_of
+    from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
     data = (options.data,) if options.data else ()
@@ -154,8 +154,8 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
     """Print the plan and its estimated cost; ``least_runs`` per point if neither file nor command gives a number."""
     from dataclasses import replace
 
-    from feitian_sim.experiments.estimate import PILOT_S, estimate
-    from feitian_sim.experiments.study import axes_of, points_of
+    from feitian_sim.experiments.estimate.estimate import PILOT_S, estimate
+    from feitian_sim.experiments.studies.study import axes_of, points_of
     from feitian_sim.scenario import load
 
     data = (options.data,) if options.data else ()
@@ -179,9 +179,9 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
 
 
 def _document(done: Swept) -> dict[str, Any]:
-    from feitian_sim.experiments.manifest import SCHEMA_VERSION
-    from feitian_sim.experiments.summary import expectation_row
-    from feitian_sim.experiments.sweep import verdicts_of
+    from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
+    from feitian_sim.experiments.results.summary import expectation_row
+    from feitian_sim.experiments.studies.sweep import verdicts_of
 
     return {
         "schema_version": SCHEMA_VERSION,
@@ -211,8 +211,8 @@ def _document(done: Swept) -> dict[str, Any]:
 
 def _print(done: Swept) -> None:
     """Print the question, where each expectation holds, and the first metrics that the scenario asks about."""
-    from feitian_sim.experiments.summary import units_of
-    from feitian_sim.experiments.sweep import verdicts_of
+    from feitian_sim.experiments.results.summary import units_of
+    from feitian_sim.experiments.studies.sweep import verdicts_of
     from feitian_sim.scenario.metrics import library
 
     shown = done.shown[:_COLUMNS]
@@ -240,8 +240,8 @@ def _print(done: Swept) -> None:
 
 def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]:
     """For each expectation the points at which it does not hold, with the value and the runs; missed ones first."""
-    from feitian_sim.experiments.comparison_table import expectation_label, verdict_cell
-    from feitian_sim.experiments.summary import expectation_row
+    from feitian_sim.experiments.results.summary import expectation_row
+    from feitian_sim.experiments.studies.comparison_table import expectation_label, verdict_cell
     from feitian_sim.scenario.metrics import library
 
     missed, met = [], []
@@ -265,7 +265,7 @@ def _expectation_lines(verdicts: Mapping[Point, Sequence[Verdict]]) -> list[str]
 
 def _cell(name: str, unit: str, records: Sequence[RunRecord], verdicts: Sequence[Verdict]) -> str:
     """The mean over the runs of a point, after the result of the expectations about it."""
-    from feitian_sim.experiments.statistics import mean
+    from feitian_sim.experiments.results.statistics import mean
 
     values = [record.metrics[name] for record in records if name in record.metrics]
     text = quantity(mean(values), unit) if values else "-"

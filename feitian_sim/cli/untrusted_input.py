@@ -15,7 +15,7 @@ import click
 #: C0 and C1 control characters, except tab and line ends. A terminal executes them: OSC 52 writes to the clipboard.
 _CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]|\r(?!\n)")
 #: An error that passed through one of these modules came from a simulation, whose input had been validated.
-_SIMULATING = ("feitian_sim.experiments.single_run", "feitian_sim.scenario.wiring")
+_SIMULATING = ("feitian_sim.experiments.runs.single_run", "feitian_sim.scenario.platform.wiring")
 
 
 def printable(text: str) -> str:

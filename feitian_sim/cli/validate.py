@@ -12,7 +12,7 @@ from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.progress import shown_progress
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.validate import Validated
+    from feitian_sim.experiments.validation.validate import Validated
 
 
 @click.command("validate", short_help="Compare simulated results with published ones.")
@@ -28,9 +28,9 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
     the tolerance. A validation whose published trace is missing is left out, with the reason; the exit code is then 2 if
     it was named, or if no other one ran.
     """
+    from feitian_sim.experiments.results.signals import interruptible
     from feitian_sim.experiments.shipped_scenarios import validations
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.validate import validate
+    from feitian_sim.experiments.validation.validate import validate
 
     rows: list[Validated] = []
     with interruptible():
@@ -53,7 +53,7 @@ def validate_command(names: tuple[str, ...], quick: bool, as_json: bool, data: P
 
 
 def _print(all_rows: list[Validated]) -> None:
-    from feitian_sim.experiments.validate import FAILED, GAP, LEFT_OUT
+    from feitian_sim.experiments.validation.validate import FAILED, GAP, LEFT_OUT
 
     rows = [row for row in all_rows if row.not_expressed is None]
     has_methods = any(row.method for row in rows)

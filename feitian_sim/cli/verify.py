@@ -29,8 +29,8 @@ def verify_command(directories: tuple[Path, ...], as_json: bool, quiet: bool) ->
 
 
 def _verified(directory: Path, as_json: bool, quiet: bool) -> ExitCode:
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.verify import verify
+    from feitian_sim.experiments.replay.verify import verify
+    from feitian_sim.experiments.results.signals import interruptible
 
     with interruptible(), shown_progress(quiet) as listener:
         found = verify(directory, listener)

@@ -24,7 +24,7 @@ def version_command(as_json: bool) -> None:
     if not as_json:
         click.echo(plain_version())
         return
-    from feitian_sim.experiments.manifest import SCHEMA_VERSION, machine, source_revision, versions
+    from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, machine, source_revision, versions
 
     document = {"schema_version": SCHEMA_VERSION, **machine(), "versions": versions(), **source_revision()}
     click.echo(json.dumps(document, indent=2))

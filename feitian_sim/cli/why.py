@@ -14,7 +14,7 @@ from feitian_sim.cli.trust_option import trust_option
 from feitian_sim.cli.untrusted_input import ResultsCommand
 
 if TYPE_CHECKING:
-    from feitian_sim.experiments.why import Why
+    from feitian_sim.experiments.replay.why import Why
 
 
 @click.command("why", cls=ResultsCommand, short_help="Find out why something happened: its causes, back to the fault.")
@@ -39,8 +39,8 @@ def why_command(
     kind of facts, DIR/runs/base/run=0000/facts/KIND.parquet, counted from 0: in Python the index of
     feitian_sim.load(DIR).table(KIND).
     """
-    from feitian_sim.experiments.signals import interruptible
-    from feitian_sim.experiments.why import why
+    from feitian_sim.experiments.replay.why import why
+    from feitian_sim.experiments.results.signals import interruptible
 
     given = [
         (what, name) for what, name in (("request", request), ("job", job), ("chunk", chunk), ("fact", fact)) if name
@@ -70,7 +70,7 @@ def _print(found: Why, unfolded: bool) -> None:
 
 
 def _print_examples(directory: Path, run: int, as_json: bool) -> ExitCode:
-    from feitian_sim.experiments.why import examples
+    from feitian_sim.experiments.replay.why import examples
 
     found = examples(directory, run)
     if as_json:

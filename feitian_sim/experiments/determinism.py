@@ -19,7 +19,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments.same_code import environment
+from feitian_sim.experiments.runs.same_code import environment
 
 SEED = 1
 _HASH_SEEDS = range(8)

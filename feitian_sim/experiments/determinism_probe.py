@@ -88,8 +88,8 @@ def _jit_cpu() -> str:
 
 def digests(scenario: str, seed: int, times: int, overrides: list[str]) -> list[str]:
     """The digest of run 0, ``times`` times in this process."""
-    from feitian_sim.experiments.progress import ProgressReporter
-    from feitian_sim.experiments.single_run import run_once
+    from feitian_sim.experiments.runs.progress import ProgressReporter
+    from feitian_sim.experiments.runs.single_run import run_once
     from feitian_sim.hardware import rates
     from feitian_sim.scenario import load
 

@@ -10,7 +10,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from pathlib import Path
 
-from feitian_sim.experiments.store import FREE_BYTES_LEAST, probe
+from feitian_sim.experiments.results.store import FREE_BYTES_LEAST, probe
 from feitian_sim.kernel import EnvironmentRefusal
 
 #: The oldest version that the project's metadata allows.

@@ -21,8 +21,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from feitian_sim.experiments.confinement import write_file
-from feitian_sim.experiments.divergence import (
+from feitian_sim.experiments.replay.divergence import (
     Divergence,
     FactDivergence,
     divergence_words,
@@ -31,12 +30,13 @@ from feitian_sim.experiments.divergence import (
     located,
     window_of,
 )
-from feitian_sim.experiments.event_files import StoredEvents
-from feitian_sim.experiments.run import copy_own_classes
-from feitian_sim.experiments.same_code import environment
+from feitian_sim.experiments.results.confinement import write_file
+from feitian_sim.experiments.results.event_files import StoredEvents
+from feitian_sim.experiments.runs.run import copy_own_classes
+from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.kernel import EventRecorder, FeitianError
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.wiring import Platform, build
+from feitian_sim.scenario.platform.wiring import Platform, build
 
 SAME_PROCESS = "twice in one process"
 _PROBE = "feitian_sim.experiments.double_run_probe"

@@ -12,7 +12,7 @@ import sys
 from pathlib import Path
 
 from feitian_sim.experiments.double_run import recorded
-from feitian_sim.experiments.event_files import write_events
+from feitian_sim.experiments.results.event_files import write_events
 from feitian_sim.scenario import load
 
 if __name__ == "__main__":

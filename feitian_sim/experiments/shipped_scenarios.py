@@ -61,7 +61,7 @@ def shipped_scenarios() -> Iterator[ShippedScenario]:
 def validations(names: tuple[str, ...] = ()) -> list[Path]:
     """The validation scenarios with these names, or all. Raises ScenarioError for an unknown name."""
     # Imported here: the package takes a second to load, and a listing does not need it.
-    from feitian_sim.scenario.problems import suggestion
+    from feitian_sim.runtime.lint import suggestion
 
     paths = {path.stem: path for path in sorted((folder() / VALIDATION).glob("*.yaml"))}
     for name in names:

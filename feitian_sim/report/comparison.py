@@ -19,8 +19,8 @@ import numpy as np
 from matplotlib.axes import Axes
 from matplotlib.ticker import NullFormatter
 
-from feitian_sim.experiments.comparison_table import is_significant
-from feitian_sim.experiments.confinement import confined
+from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.studies.comparison_table import is_significant
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.number_format import format_seconds
@@ -138,13 +138,13 @@ class _Variant(Evidence):
     @cached_property
     def runs(self) -> tuple[Tables, ...]:
         """The finished runs of the variant."""
-        from feitian_sim.experiments.study import Point
+        from feitian_sim.experiments.studies.study import Point
 
         return self.finished(Point(tuple(self._axes.items())).folder)
 
 
 def _is_at(path: Path, folder: Path, axes: Mapping[str, str]) -> bool:
-    from feitian_sim.experiments.study import Point
+    from feitian_sim.experiments.studies.study import Point
 
     return path.parent == folder / "runs" / Point(tuple(axes.items())).folder
 

@@ -6,7 +6,7 @@ import json
 from collections.abc import Sequence
 from pathlib import Path
 
-from feitian_sim.experiments.comparison_table import expectation_rows, main_rows, metric_rows
+from feitian_sim.experiments.studies.comparison_table import expectation_rows, main_rows, metric_rows
 from feitian_sim.report.comparison import Compared
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.html import filled, shown_figure

@@ -24,7 +24,7 @@ from matplotlib.lines import Line2D
 from matplotlib.textpath import text_to_path
 from matplotlib.ticker import FixedLocator, FuncFormatter, MaxNLocator
 
-from feitian_sim.experiments.confinement import make_folder, write_file
+from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.report.axis_units import Scale
 from feitian_sim.report.series import Series

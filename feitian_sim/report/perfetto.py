@@ -21,8 +21,8 @@ from typing import Any, BinaryIO, NamedTuple
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows
-from feitian_sim.experiments.call_recording import CallRecording, Stay
-from feitian_sim.experiments.confinement import child, output_file
+from feitian_sim.experiments.replay.call_recording import CallRecording, Stay
+from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, Unfinished
 from feitian_sim.report.curves import curves_of
 from feitian_sim.report.stored_run import StoredRun, is_routine

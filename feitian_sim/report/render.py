@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from feitian_sim.experiments.confinement import check_tree, write_file
+from feitian_sim.experiments.results.confinement import check_tree, write_file
 from feitian_sim.report import durability
 from feitian_sim.report import sweep_figure as crossing
 from feitian_sim.report.comparison import drawings

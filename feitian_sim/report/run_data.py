@@ -14,9 +14,9 @@ from pathlib import Path
 from typing import Any
 
 from feitian_sim.experiments.answer.answer import Answer
-from feitian_sim.experiments.confinement import check_tree, confined
-from feitian_sim.experiments.run_folder import stored_tables
-from feitian_sim.experiments.summary import Verdict, measured
+from feitian_sim.experiments.results.confinement import check_tree, confined
+from feitian_sim.experiments.results.summary import Verdict, measured
+from feitian_sim.experiments.runs.run_folder import stored_tables
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.kernel.units import SECOND, parse_duration

@@ -16,7 +16,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.experiments.confinement import child, output_file
+from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.report.figures.jobs import STARTED, ShownTask, attempts_of, most_eventful_job, natural, tasks_of

@@ -19,16 +19,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any
 
+from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems
 from feitian_sim.scenario.expectations import Expectation, Outcome, parse_expectation
 from feitian_sim.scenario.explain import explain, keys
 from feitian_sim.scenario.load import Loaded, load, load_text
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems
 from feitian_sim.scenario.schema import scenario_schema
 
 if TYPE_CHECKING:
-    from feitian_sim.scenario.wiring import Platform, Ran, build
+    from feitian_sim.scenario.platform.wiring import Platform, Ran, build
 
 __all__ = [
     "Expectation",
@@ -55,7 +55,7 @@ __all__ = [
 def __getattr__(name: str) -> Any:
     # Reading and explaining scenarios must be quick. Only building one needs the machinery of all subsystems.
     if name in {"Platform", "Ran", "build"}:
-        from feitian_sim.scenario import wiring
+        from feitian_sim.scenario.platform import wiring
 
         return getattr(wiring, name)
     raise AttributeError(f"module {__name__!r} has no attribute {name!r}")

@@ -11,7 +11,7 @@ from pydantic import BaseModel
 
 from feitian_sim.kernel.config_types import parsed_default
 from feitian_sim.kernel.distributions import Distribution
-from feitian_sim.scenario.problems import KeyPath
+from feitian_sim.runtime.lint import KeyPath
 
 
 def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:

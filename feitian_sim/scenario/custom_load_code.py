@@ -13,19 +13,19 @@ from typing import Any
 
 from feitian_sim.fuxi.job.description import TaskConfig
 from feitian_sim.fuxi.job.program import Reference, key_of
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad
+from feitian_sim.fuxi.loads.custom_jobs import OwnJob
+from feitian_sim.fuxi.loads.job_templates import JobFile
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.runtime.lint import KeyPath, Position
 from feitian_sim.scenario.custom_parts import Named, OwnPart
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.plugins import instance_of, is_reference, load_class
-from feitian_sim.scenario.problems import KeyPath, Position
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT
-from feitian_sim.workloads.custom_jobs import OwnJob
-from feitian_sim.workloads.fuxi_config import FuxiJobsLoad
-from feitian_sim.workloads.fuxi_service_config import FuxiServiceLoad
-from feitian_sim.workloads.job_templates import JobFile
-from feitian_sim.workloads.odps_config import OdpsQueriesLoad
-from feitian_sim.workloads.packing_config import PackingLoad
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 
 #: The class that a user's own extends, with the methods that it must have.
 TASK = ("feitian_sim.fuxi.job.program.TaskProgram", ("compute_ns", "output_bytes"))

@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.plugins import OwnClass, instance_of, is_reference, load_class
-from feitian_sim.scenario.problems import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
 
 #: The sections whose values are set over the scenario to make its variants.
 _VARIANTS = (("sweep",), ("check", "knobs"), ("validation",))

@@ -15,11 +15,11 @@ from feitian_sim.faults.severity import DRAWN
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.metric import Metric, without_kind
 from feitian_sim.kernel.value_errors import describe
+from feitian_sim.runtime.lint import dotted, nearest, shortened
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import platform_model
-from feitian_sim.scenario.overrides import key_path
-from feitian_sim.scenario.problems import dotted, nearest, shortened
-from feitian_sim.scenario.schema_walk import Branch, annotation_of, branches, field_names, inner
+from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
 
 _PLAIN = {int: "a whole number", float: "a number", str: "text", bool: "true or false"}
 _BOUNDS = ((Gt, "gt", ">"), (Ge, "ge", ">="), (Lt, "lt", "<"), (Le, "le", "<="))

@@ -14,12 +14,12 @@ from typing import get_type_hints
 
 from pydantic import BaseModel
 
-from feitian_sim.checking.catalogue import known_ids, known_invariants
 from feitian_sim.checking.remedies import remedy
 from feitian_sim.kernel import Fact, ScenarioError
+from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.explain import Explanation, explain, explain_model, in_words, keys
+from feitian_sim.scenario.invariants import known_ids, known_invariants
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.problems import nearest
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.figures import FIGURES, GIVEN
 

@@ -14,26 +14,26 @@ from feitian_sim.hardware.machine_list import install_listed
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kernel.errors import UntrustedError
+from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, in_order
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import custom_parts as own_parts
 from feitian_sim.scenario import resolved
-from feitian_sim.scenario.checks import CHECKS, WARNINGS, files_are_there
 from feitian_sim.scenario.custom_load_code import named_by_loads
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
-from feitian_sim.scenario.extends import read_extended
 from feitian_sim.scenario.inputs import data_file_names, input_hashes
+from feitian_sim.scenario.lint.rules import CHECKS, WARNINGS, files_are_there
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
-from feitian_sim.scenario.overrides import apply, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
-from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, in_order
-from feitian_sim.scenario.query_checks import statements_compile
-from feitian_sim.scenario.schema_walk import default_at
-from feitian_sim.scenario.source import parse
+from feitian_sim.scenario.source.extends import read_extended
+from feitian_sim.scenario.source.overrides import apply, put
+from feitian_sim.scenario.source.parse import parse
+from feitian_sim.scenario.source.schema_walk import default_at
+from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
-from feitian_sim.scenario.yaml_nodes import Source
+from feitian_sim.services.odps.lint import statements_compile
 from feitian_sim.trust import Trust, trust_level
 
 #: Where published traces lie beside a checkout.

@@ -13,10 +13,10 @@ from feitian_sim.hardware import bottleneck_metrics
 from feitian_sim.hardware import metrics as hardware
 from feitian_sim.kernel.metric import STATISTICS, Metric, kind_of, without_kind
 from feitian_sim.kuafu import metrics as kuafu
+from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import Subsystem
-from feitian_sim.scenario.problems import nearest, shortened, suggestion
+from feitian_sim.scenario import load_metrics as workloads
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads import metrics as workloads
 
 
 class MetricTable:

@@ -16,11 +16,11 @@ from typing import Any
 from pydantic import ValidationError
 from pydantic_core import ErrorDetails
 
+from feitian_sim.runtime.lint import KeyPath, Problem, dotted
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.problems import KeyPath, Problem, dotted
-from feitian_sim.scenario.schema_walk import locate
-from feitian_sim.scenario.validation_errors import odd_values, problems_of
-from feitian_sim.scenario.yaml_nodes import Source
+from feitian_sim.scenario.source.schema_walk import locate
+from feitian_sim.scenario.source.validation_errors import odd_values, problems_of
+from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Lists of which only the wrong items are left out.
 _LISTS = ("load", "faults", "operations", "expect")

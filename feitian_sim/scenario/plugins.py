@@ -24,7 +24,7 @@ from typing import Any
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from feitian_sim.kernel import InvariantError, ScenarioError
-from feitian_sim.scenario.problems import Position, Problem, ScenarioProblems, nearest, suggestion
+from feitian_sim.runtime.lint import Position, Problem, ScenarioProblems, nearest, suggestion
 from feitian_sim.trust import NEEDS_TRUST, Trust, announce, trust_level
 
 _REFERENCE = re.compile(r"^(?P<file>[^:\n]+\.py):(?P<name>[A-Za-z_]\w*)$")

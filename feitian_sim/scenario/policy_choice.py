@@ -8,10 +8,10 @@ from typing import Any
 from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.kernel.value_errors import value_in_words
+from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
 from feitian_sim.runtime.subsystem import Choice
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.plugins import fields_of, is_reference
-from feitian_sim.scenario.problems import KeyPath, Problem, suggestion
 
 #: Placements that never put two replicas of a chunk on one rack.
 _ONE_REPLICA_PER_RACK = (

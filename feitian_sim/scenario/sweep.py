@@ -10,14 +10,14 @@ from typing import Any
 
 from pydantic import ValidationError
 
+from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, suggestion
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.overrides import key_path, put
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
-from feitian_sim.scenario.problems import KeyPath, Position, Problem, ScenarioProblems, suggestion
-from feitian_sim.scenario.schema_walk import default_at
-from feitian_sim.scenario.yaml_nodes import Source
+from feitian_sim.scenario.source.overrides import key_path, put
+from feitian_sim.scenario.source.schema_walk import default_at
+from feitian_sim.scenario.source.yaml_nodes import Source
 
 #: Beyond so many values an axis is only sampled: each is a whole validation.
 _VALUES_TRIED = 64

@@ -10,14 +10,23 @@ from typing import TYPE_CHECKING, Annotated, Any, Literal, Union
 
 from pydantic import Field, model_validator
 
+from feitian_sim.faults.attack.config import AttackLoad, KeyRotationLoad
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.hardware import TrafficClass
 from feitian_sim.kernel import Duration, DurationDistribution, Size, SizeDistribution, StrictModel, written
 from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.operations.maintenance_config import MaintenanceLoad
+from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.online_config import OnlineLoad
 from feitian_sim.runtime.subsystem import LoadKind
-from feitian_sim.workloads.attack_config import AttackLoad, KeyRotationLoad
-from feitian_sim.workloads.block_history_config import BlockHistoryLoad
-from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
-from feitian_sim.workloads.fuxi_service_config import FuxiServiceLoad
+from feitian_sim.services.ace.loads.config import WebLoad
+from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.ots.loads.config import YcsbLoad
+from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 from feitian_sim.workloads.history_config import (
     DashboardHistoryLoad,
     FileHistoryLoad,
@@ -26,23 +35,13 @@ from feitian_sim.workloads.history_config import (
     ObjectHistoryLoad,
     TableHistoryLoad,
 )
-from feitian_sim.workloads.instance_config import InstancesLoad, InstanceTraceLoad
-from feitian_sim.workloads.lock_config import LockLoad
-from feitian_sim.workloads.maintenance_config import MaintenanceLoad
-from feitian_sim.workloads.nuwa_config import NuwaLoad
-from feitian_sim.workloads.object_config import ObjectsLoad, ObjectTraceLoad
-from feitian_sim.workloads.odps_config import OdpsQueriesLoad
-from feitian_sim.workloads.online_config import OnlineLoad
+from feitian_sim.workloads.nuwa.config import NuwaLoad
+from feitian_sim.workloads.nuwa.lock_config import LockLoad
 from feitian_sim.workloads.paced_config import Arrival, Load, PacedLoad, weight
-from feitian_sim.workloads.packing_config import PackingLoad
 from feitian_sim.workloads.popularity_config import Popularity
-from feitian_sim.workloads.rds_config import RdsBankLoad, RdsOltpLoad
-from feitian_sim.workloads.rpc_config import RpcLoad
-from feitian_sim.workloads.web_config import WebLoad
+from feitian_sim.workloads.rpc.config import RpcLoad
 from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
-from feitian_sim.workloads.ycsb_config import YcsbLoad
 
-_HERE = "feitian_sim.workloads"
 _POPULARITY = "Which file: uniform (default), or {kind: zipf, exponent: 0.99}."
 
 
@@ -164,40 +163,40 @@ class RequestsLoad(Load):
 
 #: Every kind of load, in the order in which messages and ``explain`` list them.
 KINDS: tuple[LoadKind, ...] = (
-    LoadKind(WriteLoad, f"{_HERE}.file_load:FileLoad", needs=("pangu",)),
-    LoadKind(ReadLoad, f"{_HERE}.file_load:FileLoad", needs=("pangu",)),
-    LoadKind(AppendLoad, f"{_HERE}.file_load:FileLoad", needs=("pangu",)),
-    LoadKind(MixLoad, f"{_HERE}.file_load:FileLoad", needs=("pangu",)),
-    LoadKind(OnlineLoad, f"{_HERE}.online_load:OnlineProcesses", needs=("pangu",)),
-    LoadKind(FlowsLoad, f"{_HERE}.flows:FlowReplay"),
-    LoadKind(RequestsLoad, f"{_HERE}.request_queue:RequestQueue"),
-    LoadKind(NuwaLoad, f"{_HERE}.nuwa_load:NuwaClients", needs=("nuwa",)),
-    LoadKind(NuwaHistoryLoad, f"{_HERE}.nuwa_history:NuwaHistory", needs=("nuwa",)),
-    LoadKind(FileHistoryLoad, f"{_HERE}.file_history:FileHistory", needs=("pangu",)),
-    LoadKind(LogHistoryLoad, f"{_HERE}.log_history:LogHistory", needs=("pangu",)),
-    LoadKind(BlockHistoryLoad, f"{_HERE}.block_history:BlockHistory", needs=("pangu",)),
-    LoadKind(TableHistoryLoad, f"{_HERE}.table_history:TableHistory", needs=("ots",)),
-    LoadKind(DashboardHistoryLoad, f"{_HERE}.dashboard_history:DashboardHistory", needs=("shennong",)),
-    LoadKind(ObjectHistoryLoad, f"{_HERE}.object_history:ObjectHistory", needs=("oss",)),
-    LoadKind(LockLoad, f"{_HERE}.lock_load:LockClients", needs=("nuwa",)),
-    LoadKind(RpcLoad, f"{_HERE}.rpc_load:RpcProcesses"),
-    LoadKind(AttackLoad, f"{_HERE}.attack:Attack", needs=("nuwa",)),
-    LoadKind(KeyRotationLoad, f"{_HERE}.key_rotation:KeyRotation", needs=("nuwa",)),
-    LoadKind(FuxiJobsLoad, f"{_HERE}.fuxi_load:FuxiJobs", needs=("fuxi",)),
-    LoadKind(FuxiTraceLoad, f"{_HERE}.fuxi_load:FuxiTrace", needs=("fuxi",)),
-    LoadKind(FuxiServiceLoad, f"{_HERE}.fuxi_service_load:FuxiService", needs=("fuxi", "pangu")),
-    LoadKind(YcsbLoad, f"{_HERE}.ycsb_load:YcsbClients", needs=("ots",)),
-    LoadKind(ObjectsLoad, f"{_HERE}.object_load:ObjectClients", needs=("oss",)),
-    LoadKind(PackingLoad, f"{_HERE}.packing_load:InstancePacking"),
-    LoadKind(ObjectTraceLoad, f"{_HERE}.object_load:ObjectTrace", needs=("oss",)),
-    LoadKind(InstancesLoad, f"{_HERE}.instance_load:InstanceUsers", needs=("ecs",)),
-    LoadKind(InstanceTraceLoad, f"{_HERE}.instance_load:InstanceTrace", needs=("ecs",)),
-    LoadKind(RdsOltpLoad, f"{_HERE}.rds_load:OltpClients", needs=("rds",)),
-    LoadKind(RdsBankLoad, f"{_HERE}.rds_bank:BankClients", needs=("rds",)),
-    LoadKind(OdpsQueriesLoad, f"{_HERE}.odps_load:QueryClients", needs=("odps",)),
-    LoadKind(WebLoad, f"{_HERE}.web_load:WebVisitors", needs=("ace",)),
-    LoadKind(WrongRequestsLoad, f"{_HERE}.wrong_requests.load:WrongRequests"),
-    LoadKind(MaintenanceLoad, f"{_HERE}.maintenance:Maintenance"),
+    LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+    LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+    LoadKind(AppendLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+    LoadKind(MixLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+    LoadKind(OnlineLoad, "feitian_sim.pangu.loads.online:OnlineProcesses", needs=("pangu",)),
+    LoadKind(FlowsLoad, "feitian_sim.workloads.hardware.flows:FlowReplay"),
+    LoadKind(RequestsLoad, "feitian_sim.workloads.hardware.request_queue:RequestQueue"),
+    LoadKind(NuwaLoad, "feitian_sim.workloads.nuwa.clients:NuwaClients", needs=("nuwa",)),
+    LoadKind(NuwaHistoryLoad, "feitian_sim.workloads.nuwa.history:NuwaHistory", needs=("nuwa",)),
+    LoadKind(FileHistoryLoad, "feitian_sim.pangu.loads.file_history:FileHistory", needs=("pangu",)),
+    LoadKind(LogHistoryLoad, "feitian_sim.pangu.loads.log_history:LogHistory", needs=("pangu",)),
+    LoadKind(BlockHistoryLoad, "feitian_sim.pangu.loads.block_history:BlockHistory", needs=("pangu",)),
+    LoadKind(TableHistoryLoad, "feitian_sim.services.ots.loads.table_history:TableHistory", needs=("ots",)),
+    LoadKind(DashboardHistoryLoad, "feitian_sim.shennong.loads.dashboard_history:DashboardHistory", needs=("shennong",)),
+    LoadKind(ObjectHistoryLoad, "feitian_sim.services.oss.loads.object_history:ObjectHistory", needs=("oss",)),
+    LoadKind(LockLoad, "feitian_sim.workloads.nuwa.locks:LockClients", needs=("nuwa",)),
+    LoadKind(RpcLoad, "feitian_sim.workloads.rpc.calls:RpcProcesses"),
+    LoadKind(AttackLoad, "feitian_sim.faults.attack.load:Attack", needs=("nuwa",)),
+    LoadKind(KeyRotationLoad, "feitian_sim.authority.loads.key_rotation:KeyRotation", needs=("nuwa",)),
+    LoadKind(FuxiJobsLoad, "feitian_sim.fuxi.loads.jobs:FuxiJobs", needs=("fuxi",)),
+    LoadKind(FuxiTraceLoad, "feitian_sim.fuxi.loads.jobs:FuxiTrace", needs=("fuxi",)),
+    LoadKind(FuxiServiceLoad, "feitian_sim.fuxi.loads.service:FuxiService", needs=("fuxi", "pangu")),
+    LoadKind(YcsbLoad, "feitian_sim.services.ots.loads.ycsb:YcsbClients", needs=("ots",)),
+    LoadKind(ObjectsLoad, "feitian_sim.services.oss.loads.objects:ObjectClients", needs=("oss",)),
+    LoadKind(PackingLoad, "feitian_sim.services.ecs.loads.packing:InstancePacking"),
+    LoadKind(ObjectTraceLoad, "feitian_sim.services.oss.loads.objects:ObjectTrace", needs=("oss",)),
+    LoadKind(InstancesLoad, "feitian_sim.services.ecs.loads.instances:InstanceUsers", needs=("ecs",)),
+    LoadKind(InstanceTraceLoad, "feitian_sim.services.ecs.loads.instances:InstanceTrace", needs=("ecs",)),
+    LoadKind(RdsOltpLoad, "feitian_sim.services.rds.loads.oltp:OltpClients", needs=("rds",)),
+    LoadKind(RdsBankLoad, "feitian_sim.services.rds.loads.bank:BankClients", needs=("rds",)),
+    LoadKind(OdpsQueriesLoad, "feitian_sim.services.odps.loads.queries:QueryClients", needs=("odps",)),
+    LoadKind(WebLoad, "feitian_sim.services.ace.loads.web:WebVisitors", needs=("ace",)),
+    LoadKind(WrongRequestsLoad, "feitian_sim.workloads.wrong_requests.load:WrongRequests"),
+    LoadKind(MaintenanceLoad, "feitian_sim.operations.maintenance:Maintenance"),
 )
 
 

@@ -12,9 +12,9 @@ from feitian_sim.kernel import Stream
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.loads.files import DatasetFiles, Files, OwnFiles
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.workloads.files import DatasetFiles, Files, OwnFiles
 
 T = TypeVar("T")
 

@@ -14,7 +14,7 @@ from feitian_sim.kernel import DAY, MINUTE, SECOND
 from feitian_sim.kuafu import CallError, Need, ServiceCaller
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 
 CELL = """\
 name: authority

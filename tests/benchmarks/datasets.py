@@ -22,7 +22,7 @@ HELD = """
 import ctypes, sys
 from pathlib import Path
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 loaded = load_text('''
 name: large
 duration: 80s

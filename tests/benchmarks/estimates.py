@@ -26,7 +26,7 @@ import json, sys
 from pathlib import Path
 from time import process_time
 import feitian_sim
-from feitian_sim.experiments.run import Options, run
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.report import report
 seen = []
 run(sys.argv[1], Options(output=Path(sys.argv[2]), render=report), seen.append)

@@ -9,7 +9,7 @@ from time import process_time
 
 from feitian_sim.kernel import MIB
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import Ran, build
 from tests.benchmarks.line import Line
 
 SCENARIOS = Path(__file__).resolve().parents[2] / "scenarios" / "pangu"

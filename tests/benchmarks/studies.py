@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from pathlib import Path
 from time import monotonic, process_time
 
-from feitian_sim.experiments.place import placed
-from feitian_sim.experiments.sweep import SweepOptions, sweep
+from feitian_sim.experiments.studies.place import placed
+from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
 from feitian_sim.pangu.placement import POLICIES
 from tests.benchmarks.line import Line
 

@@ -17,7 +17,7 @@ import numpy as np
 import simpy
 
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 from tests.benchmarks.line import Line
 
 SCENARIO = Path(__file__).resolve().parents[2] / "scenarios" / "validation" / "fuxi-instances.yaml"

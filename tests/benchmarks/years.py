@@ -11,9 +11,9 @@ from pathlib import Path
 from time import process_time
 
 from feitian_sim.scenario import load
-from feitian_sim.scenario.batched import BatchedRuns
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.batched import BatchedRuns
+from feitian_sim.scenario.platform.wiring import build
 from tests.benchmarks.line import Line
 
 FULL_SIZE = Path(__file__).resolve().parents[2] / "scenarios" / "pangu" / "ten-petabytes-year.yaml"

@@ -14,7 +14,7 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import drawn_machine
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.kernel.metric import rows
 from feitian_sim.scenario.load import load, load_text
-from feitian_sim.scenario.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import Ran, build
 from feitian_sim.services.ace.config import ScaleConfig
 from feitian_sim.services.ace.control.scaling import Load, Scaler
 

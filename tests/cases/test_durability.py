@@ -13,8 +13,8 @@ from feitian_sim.pangu.batched.scheduler import Scheduler
 from feitian_sim.pangu.durability.estimates import Losses
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load
-from feitian_sim.scenario.batched import BatchedRuns
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.batched import BatchedRuns
+from feitian_sim.scenario.platform.wiring import build
 
 MODELS = Path(__file__).parent / "models"
 SEVEN_HOSTS = MODELS / "replacement-wait-ignored.yaml"

@@ -15,7 +15,7 @@ from feitian_sim.pangu import bottleneck_metrics
 from feitian_sim.pangu.repair_limits import LIMITS
 from feitian_sim.scenario import build, load, load_text
 from feitian_sim.scenario.explain import explain
-from feitian_sim.scenario.wiring import Ran
+from feitian_sim.scenario.platform.wiring import Ran
 
 CASE = Path(__file__).parent / "metrics" / "repair-bottleneck.yaml"
 MODELS = ("explicit", "batched")

@@ -13,10 +13,10 @@ import pytest
 from feitian_sim.cli.compare import _say
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.comparison import Comparison
-from feitian_sim.experiments.comparison_table import main_rows
-from feitian_sim.experiments.manifest import RunRecord
-from feitian_sim.experiments.summary import judged, units_of
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.experiments.results.summary import judged, units_of
+from feitian_sim.experiments.studies.comparison import Comparison
+from feitian_sim.experiments.studies.comparison_table import main_rows
 from feitian_sim.kernel.metric import AtLeast, Metric
 from feitian_sim.report.comparison import Compared, pareto_optimal
 from feitian_sim.scenario.expectations import parse_expectation

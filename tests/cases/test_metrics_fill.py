@@ -11,7 +11,7 @@ import feitian_sim
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.figures import YEAR_S, loss_figures
 from feitian_sim.experiments.durability.words import answer_lines, cell_words
-from feitian_sim.experiments.place import cheapest, placed, safest, survey_of
+from feitian_sim.experiments.studies.place import cheapest, placed, safest, survey_of
 from feitian_sim.kernel import MIB, Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure
 from feitian_sim.pangu.durability.estimates import Amount, Losses

@@ -13,7 +13,7 @@ from feitian_sim.scenario import build, load_text
 from feitian_sim.services.odps import metrics as odps
 from feitian_sim.services.oss import metrics as oss
 from feitian_sim.services.ots import metrics as ots
-from feitian_sim.workloads.ycsb_metrics import YCSB_METRICS
+from feitian_sim.services.ots.loads.metrics import YCSB_METRICS
 
 CASE = (Path(__file__).parent / "metrics" / "oss-preload-counted.yaml").read_text()
 #: For each service: its fact, its latency metric, and an error that is its fault.

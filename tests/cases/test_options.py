@@ -16,10 +16,10 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.batched_limits import IGNORED_KEYS, left_out
-from feitian_sim.scenario.ineffective_options import RULES
+from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, left_out
+from feitian_sim.scenario.lint.ineffective_options import RULES
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
 
 PACKAGE = Path(feitian_sim.__file__).parent

@@ -15,11 +15,12 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.kernel.distributions import Bathtub, Distribution
 from feitian_sim.pangu.placement.random import RandomPlacement
-from feitian_sim.scenario import Scenario, build, load, load_text, wiring
-from feitian_sim.scenario.problems import ScenarioProblems
-from feitian_sim.scenario.schema_walk import annotation_of, branches
+from feitian_sim.runtime.lint import ScenarioProblems
+from feitian_sim.scenario import Scenario, build, load, load_text
+from feitian_sim.scenario.lint.times import is_positive_duration
+from feitian_sim.scenario.platform import wiring
+from feitian_sim.scenario.source.schema_walk import annotation_of, branches
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.time_checks import is_positive_duration
 
 CASES = Path(__file__).parent / "robustness"
 CLUSTER = "name: t\nduration: 3s\ncluster: {racks: 4, machines_per_rack: 2, machine: {cores: 8, disks: 1}}\n"

@@ -18,10 +18,10 @@ import pytest
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.cli.untrusted_input import reading_results
-from feitian_sim.experiments import single_run
 from feitian_sim.experiments.check.failure_scenario import keep
 from feitian_sim.experiments.check.run_trial import Finding
 from feitian_sim.experiments.check.trial import Arena
+from feitian_sim.experiments.runs import single_run
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.scenario import load

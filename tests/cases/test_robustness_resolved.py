@@ -12,10 +12,10 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.check.trial import Arena
-from feitian_sim.experiments.repetition import loaded_again, made
-from feitian_sim.experiments.results import Results
-from feitian_sim.experiments.store import locate
-from feitian_sim.experiments.study import Point, study_of
+from feitian_sim.experiments.replay.repetition import loaded_again, made
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.store import locate
+from feitian_sim.experiments.studies.study import Point, study_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.resolved import resolved_overrides

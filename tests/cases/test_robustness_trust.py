@@ -18,8 +18,8 @@ import feitian_sim
 from feitian_sim.cli import dayu, main
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import feitian, invoke
-from feitian_sim.experiments.study import SOURCE, study_of
-from feitian_sim.experiments.task import tried
+from feitian_sim.experiments.runs.task import tried
+from feitian_sim.experiments.studies.study import SOURCE, study_of
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.scenario import build, load

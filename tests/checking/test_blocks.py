@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.checking.blocks import BlocksAreAsWritten
 from feitian_sim.checking.invariant import InvariantViolated
+from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten
 
 #: The events of a history happen at 10, 20, 30, ... ns.
 _STEP_NS = 10

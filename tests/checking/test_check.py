@@ -17,7 +17,7 @@ from feitian_sim.experiments.check.shrink import minimised
 from feitian_sim.experiments.check.trial import Arena
 from feitian_sim.kernel import ScenarioError, Simulation
 from feitian_sim.scenario import load, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 from tests.mutants.mutant import planted
 from tests.mutants.table import MUTANTS
 

@@ -6,7 +6,6 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.checking.deployment import VersionsAreInstalled, deployment_invariants
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.dayu.facts import (
     BatchOrdered,
@@ -18,6 +17,7 @@ from feitian_sim.dayu.facts import (
     RolloutBegun,
     RolloutEnded,
 )
+from feitian_sim.dayu.invariants import VersionsAreInstalled, deployment_invariants
 from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 

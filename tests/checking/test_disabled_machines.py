@@ -7,8 +7,8 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.resources import DisabledGetNothing
 from feitian_sim.fuxi.facts import MachineEnabled, UnitsGranted
+from feitian_sim.fuxi.invariants.resources import DisabledGetNothing
 from feitian_sim.fuxi.trace_facts import DisabledCounted
 
 

@@ -14,9 +14,9 @@ from feitian_sim.faults.config import FaultConfig
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import Loaded, load, load_text
-from feitian_sim.scenario.checks import targets_exist
+from feitian_sim.scenario.lint.rules import targets_exist
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.scenario.source import parse
+from feitian_sim.scenario.source.parse import parse
 
 _KINDS = {get_args(fault.model_fields["kind"].annotation)[0] for fault in get_args(get_args(FaultConfig)[0])}
 _CELL = """\

@@ -13,12 +13,12 @@ import pytest
 
 from feitian_sim.checking.checker import Checker
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.coordination import TreeIsAsCommanded
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.experiments.check.run_trial import Finding, judge
 from feitian_sim.experiments.check.trial import Arena, Trial
 from feitian_sim.kernel import SECOND, FactBus, Simulation
 from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 from feitian_sim.scenario import load
 from feitian_sim.workloads.history_config import NuwaHistoryLoad
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation

@@ -5,11 +5,11 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
-from feitian_sim.checking.file_contents import FileModel
-from feitian_sim.checking.file_system_model import FileSystem
-from feitian_sim.checking.file_tree_model import FileTreeModel
 from feitian_sim.checking.history import UNKNOWN
 from feitian_sim.checking.models import Refusal
+from feitian_sim.pangu.invariants.file_contents import FileModel
+from feitian_sim.pangu.invariants.file_system_model import FileSystem
+from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
 from tests.checking.rows import judged
 
 

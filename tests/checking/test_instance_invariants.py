@@ -7,7 +7,6 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.checking import instances
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, InvariantViolated
 from feitian_sim.checking.liveness import Recoverable
@@ -15,6 +14,7 @@ from feitian_sim.faults.facts import FaultEnded, FaultStarted
 from feitian_sim.hardware.facts import MachineCrashed
 from feitian_sim.kernel import MILLISECOND, SECOND, Fact
 from feitian_sim.services.ecs import facts
+from feitian_sim.services.ecs import invariants as instances
 
 _STEP_NS = 10 * MILLISECOND
 

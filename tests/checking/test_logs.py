@@ -7,7 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.logs import LogsAreWhole, SealedLogsStay
+from feitian_sim.pangu.invariants.logs import LogsAreWhole, SealedLogsStay
 
 A1, A2, A3, B1 = "a~1#1+0:10=00", "a~1#2+0:20", "a~1#3+0:5", "b~1#1+0:7=01"
 

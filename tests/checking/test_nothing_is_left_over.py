@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.file_contents import NothingIsLeftOver
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.invariants.file_contents import NothingIsLeftOver
 from feitian_sim.pangu.trace_facts import RecordChosen, ReplicasTold
 
 

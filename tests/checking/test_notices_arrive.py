@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.coordination import TreeIsAsCommanded
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import NoticesArrive, Recoverable
 from feitian_sim.nuwa.facts import NoticeTold, Operation, WatchSet
+from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 
 _S = 1_000_000_000
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.packages import package_invariants
+from feitian_sim.fuxi.invariants.packages import package_invariants
 from feitian_sim.fuxi.trace_facts import PackageUnpacked, PackageUsed, PieceHandedOn, PieceStored
 from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
 

@@ -10,7 +10,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.checking.promises import Core
-from feitian_sim.checking.services import PartitionsAreServed
+from feitian_sim.fuxi.invariants.services import PartitionsAreServed
 from feitian_sim.fuxi.service.facts import PartitionLoaded, PartitionUnloaded, ServiceLease, ServiceWanted
 from feitian_sim.kernel import SECOND
 from feitian_sim.runtime.status_facts import Inspected, RoleStatus

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.quota_return import BorrowedIsGivenBack
+from feitian_sim.fuxi.invariants.quota_return import BorrowedIsGivenBack
 from feitian_sim.fuxi.trace_facts import Adjusted, GroupHolds, GroupStands, MachineFree, UnitWaits
 
 

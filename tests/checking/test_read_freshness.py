@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.read_freshness import ReadsAskTheNewestLeader
+from feitian_sim.nuwa.invariants.read_freshness import ReadsAskTheNewestLeader
 from feitian_sim.replog.facts import LeaderElected, ReadAllowed
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.experiments.check.failure_scenario import replayed
-from feitian_sim.experiments.estimate import estimate
+from feitian_sim.experiments.estimate.estimate import estimate
 from feitian_sim.scenario import load
 
 _FOLDER = Path(__file__).resolve().parents[1] / "regressions"

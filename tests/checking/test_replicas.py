@@ -7,13 +7,13 @@ from dataclasses import replace
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.drops import GoodCopiesStay
-from feitian_sim.checking.file_contents import ReadsAreAsWritten
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.replicas import DamageIsNotServed, ReplicasHoldThePromise
 from feitian_sim.hardware.facts import DiskDamaged
 from feitian_sim.kernel import Fact
 from feitian_sim.pangu import trace_facts as facts
+from feitian_sim.pangu.invariants.drops import GoodCopiesStay
+from feitian_sim.pangu.invariants.file_contents import ReadsAreAsWritten
+from feitian_sim.pangu.invariants.replicas import DamageIsNotServed, ReplicasHoldThePromise
 
 
 def broken_by(*story: Fact) -> str:

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.checking.config import CheckConfig
-from feitian_sim.checking.files import ReplicasComeBack
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.pangu.facts import ChunkTold
+from feitian_sim.pangu.invariants.files import ReplicasComeBack
 
 _CORE = ["r0/m0", "r1/m0", "r2/m0"]
 

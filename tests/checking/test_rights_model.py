@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.authority import CredentialIssuer, ZhongkuiConfig
 from feitian_sim.authority.facts import ChangeProposed, NewsHeard, RulesSet
-from feitian_sim.checking.capabilities import Link, PermissionsAreJustified, RefusalsAreJustified
+from feitian_sim.authority.invariants.capabilities import Link, PermissionsAreJustified, RefusalsAreJustified
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu.facts import RequestJudged

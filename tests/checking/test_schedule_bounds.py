@@ -8,10 +8,10 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.schedule_bounds import NoFasterThanItsChain, NoFasterThanTheMachines
 from feitian_sim.experiments.check.run_trial import judge
 from feitian_sim.experiments.check.trial import Arena
 from feitian_sim.fuxi.facts import AppEnded
+from feitian_sim.fuxi.invariants.schedule_bounds import NoFasterThanItsChain, NoFasterThanTheMachines
 from feitian_sim.fuxi.job.facts import InstanceCommitted, InstanceDrawn, JobEnded, TaskPlanned
 from feitian_sim.fuxi.trace_facts import MachineOffered
 from feitian_sim.scenario import load

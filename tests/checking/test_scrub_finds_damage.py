@@ -6,9 +6,9 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.checking.chunks import ScrubFindsDamage
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.hardware.facts import DiskDamaged, DiskUse, ProcessEnded
+from feitian_sim.pangu.invariants.chunks import ScrubFindsDamage
 from feitian_sim.pangu.trace_facts import DamageNoticed, ScrubBegun
 
 _S = 1_000_000_000

@@ -12,7 +12,7 @@ import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
 from feitian_sim.experiments.durability.assessment import Assessment
-from feitian_sim.experiments.validate import validate
+from feitian_sim.experiments.validation.validate import validate
 from feitian_sim.kernel import YEAR, Simulation
 from feitian_sim.pangu.durability.estimates import Amount
 from feitian_sim.scenario import load
@@ -93,7 +93,7 @@ def test_a_scenario_that_cannot_lose_data_reaches_no_target(answer, faults):
 
 
 def test_too_little_memory_is_said_before_the_faults_are_looked_at(answer, monkeypatch):
-    monkeypatch.setattr("feitian_sim.scenario.batched_limits.machine_bytes", lambda: 1 << 20)
+    monkeypatch.setattr("feitian_sim.scenario.lint.batched_limits.machine_bytes", lambda: 1 << 20)
     monkeypatch.delattr("feitian_sim.experiments.durability.assessment.failure_sources")
     assert "GiB of memory" in answer(code=ExitCode.REFUSED)[1]
 

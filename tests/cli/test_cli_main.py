@@ -13,7 +13,7 @@ import pytest
 from feitian_sim.cli.error_handler import guarded
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import COMMANDS, feitian, invoke
-from feitian_sim.experiments.signals import Terminated
+from feitian_sim.experiments.results.signals import Terminated
 from feitian_sim.kernel import EnvironmentRefusal, InvariantError, ScenarioError
 
 HEAVY = ("numpy", "pandas", "pydantic", "matplotlib", "scipy", "pyarrow", "networkx", "rich", "numba", "simpy")

@@ -17,7 +17,7 @@ from feitian_sim.cli.summary import print_footer, print_summary
 from feitian_sim.experiments.answer.answer import Headline, default_headlines
 from feitian_sim.experiments.answer.requests import Requests
 from feitian_sim.experiments.answer.timeline import Link
-from feitian_sim.experiments.run import Options, run
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.kernel.metric import AtLeast, Metric
 
 INCIDENT = """

@@ -8,7 +8,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 
 TEXT = """
 name: bad-version

@@ -17,7 +17,7 @@ from feitian_sim.nuwa.facts import ServerReplaced
 from feitian_sim.pangu.facts import Operation
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import Platform, build
+from feitian_sim.scenario.platform.wiring import Platform, build
 
 TEXT = """
 name: features

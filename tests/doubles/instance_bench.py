@@ -9,7 +9,7 @@ from typing import Any
 from feitian_sim.faults.facts import FaultEnded, FaultStarted
 from feitian_sim.kernel import SECOND, Fact
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.master.controller import Controller
 from feitian_sim.services.ecs.wiring import EcsCell

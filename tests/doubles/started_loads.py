@@ -8,8 +8,8 @@ from typing import Any
 from plain_context import context_of
 
 from feitian_sim.hardware import DataCenter
+from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.workloads.context import RunningLoad
-from feitian_sim.workloads.wiring import set_up
 
 
 def started(

@@ -17,7 +17,7 @@ from weakref import WeakSet
 import numpy as np
 
 from feitian_sim.kernel import MILLISECOND, Simulation
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 
 _NAMES = [f"name-{number}" for number in range(40)]
 #: What runs leave behind in this module.

@@ -10,9 +10,9 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.summary import CSV_COLUMNS
-from feitian_sim.experiments.sweep import SweepOptions, sweep
-from feitian_sim.experiments.verify import verify
+from feitian_sim.experiments.replay.verify import verify
+from feitian_sim.experiments.results.summary import CSV_COLUMNS
+from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.scenario import load
 from feitian_sim.trust import Trust, trusting

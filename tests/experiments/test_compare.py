@@ -14,17 +14,17 @@ from scipy.stats import dunnett
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.compare import Precision, compare, compare_results
-from feitian_sim.experiments.comparison import comparison_of
-from feitian_sim.experiments.executors import LocalEngine
-from feitian_sim.experiments.manifest import RunRecord
-from feitian_sim.experiments.paired import bootstrapped, critical_value, difference, runs_needed
-from feitian_sim.experiments.run import Options, run
-from feitian_sim.experiments.study import study_of
-from feitian_sim.experiments.sweep import SweepOptions
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.experiments.runs.executors import LocalEngine
+from feitian_sim.experiments.runs.run import Options, run
+from feitian_sim.experiments.studies.compare import Precision, compare, compare_results
+from feitian_sim.experiments.studies.comparison import comparison_of
+from feitian_sim.experiments.studies.paired import bootstrapped, critical_value, difference, runs_needed
+from feitian_sim.experiments.studies.study import study_of
+from feitian_sim.experiments.studies.sweep import SweepOptions
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.warmup import mser5
+from feitian_sim.scenario.platform.warmup import mser5
 
 CORES = {"cluster.machine.cores": ("1", "2", "4")}
 WAIT = "workloads.request_wait_s.mean"

@@ -12,9 +12,9 @@ import duckdb
 import pytest
 
 import feitian_sim
-from feitian_sim.checking.queries import _engine
-from feitian_sim.experiments.confinement import check_tree, child, confined, output_file, remove, write_file
+from feitian_sim.experiments.results.confinement import check_tree, child, confined, output_file, remove, write_file
 from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.services.odps.invariants import _engine
 from feitian_sim.services.odps.sql.engine import _connection
 
 PACKAGE = Path(feitian_sim.__file__).parent
@@ -29,8 +29,8 @@ SHUTIL_READERS = {"which", "disk_usage", "get_terminal_size"}
 #: The calls that the guard flags and that are safe, with the reason.
 ALLOWED = {
     ("cli/error_handler.py", "os.open(os.devnull, os.O_WRONLY)"): "the null device",
-    ("experiments/event_files.py", "pq.write_table(table, file,"): "into a file from binary_file",
-    ("experiments/run_folder.py", "done.facts.write_parquet(confined("): "into a folder that was just created",
+    ("experiments/results/event_files.py", "pq.write_table(table, file,"): "into a file from binary_file",
+    ("experiments/runs/run_folder.py", "done.facts.write_parquet(confined("): "into a folder that was just created",
     ("report/figure_builder.py", "super().savefig("): "an override of the method",
     ("report/style.py", "figure.savefig(stream,"): "into memory",
 }

@@ -15,16 +15,16 @@ from hypothesis import strategies as st
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments import run as running
-from feitian_sim.experiments.diff import Diff, diff
-from feitian_sim.experiments.divergence import BEFORE_FIRST, Divergence, first_fact, located, window_of
-from feitian_sim.experiments.event_files import CHECKPOINTS, LINES, StoredEvents
-from feitian_sim.experiments.run import Options, run
+from feitian_sim.experiments.replay.diff import Diff, diff
+from feitian_sim.experiments.replay.divergence import BEFORE_FIRST, Divergence, first_fact, located, window_of
+from feitian_sim.experiments.results.event_files import CHECKPOINTS, LINES, StoredEvents
+from feitian_sim.experiments.runs import run as running
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.kernel import EnvironmentRefusal, EventRecorder, Fact, Simulation, fact
 from feitian_sim.kernel.event_trace import FactLine
-from feitian_sim.workloads.request_queue import RequestQueue
+from feitian_sim.workloads.hardware.request_queue import RequestQueue
 
-ARRIVE, SERVED = (f"feitian_sim.workloads.request_queue.RequestQueue.{name}" for name in ("_arrive", "_served"))
+ARRIVE, SERVED = (f"feitian_sim.workloads.hardware.request_queue.RequestQueue.{name}" for name in ("_arrive", "_served"))
 
 
 @fact("test.happened")
@@ -121,7 +121,8 @@ def test_one_line_of_code_is_found_at_the_first_event_that_it_changes(
     assert served
     assert served[0].name.owner == "load.requests"
     assert (
-        served[0].name.source == f"feitian_sim/workloads/request_queue.py:{RequestQueue._served.__code__.co_firstlineno}"
+        served[0].name.source
+        == f"feitian_sim/workloads/hardware/request_queue.py:{RequestQueue._served.__code__.co_firstlineno}"
     )
     assert divergence.common is not None
     assert divergence.common.number == divergence.number - 1
@@ -218,7 +219,7 @@ def test_the_command_says_the_same_or_where(
     assert _command(plain, changed("_arrive", _draws_once_more)) == ExitCode.FAILED
     shown = capsys.readouterr().out
     assert "last common event  event " in shown
-    assert "[feitian_sim/workloads/request_queue.py:" in shown
+    assert "[feitian_sim/workloads/hardware/request_queue.py:" in shown
     assert "first fact in B    hardware.request(" in shown
     assert len(shown.splitlines()) <= 25
 

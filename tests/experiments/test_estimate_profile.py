@@ -7,13 +7,13 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments import estimate as estimates
-from feitian_sim.experiments import progress
-from feitian_sim.experiments.estimate import estimate
-from feitian_sim.experiments.estimate_pieces import Piece, pieces_of
-from feitian_sim.experiments.extrapolation import Account, measured_costs
-from feitian_sim.experiments.pilot import Pilot, pilot_run
-from feitian_sim.experiments.progress import Progress, ProgressReporter
+from feitian_sim.experiments.estimate import estimate as estimates
+from feitian_sim.experiments.estimate.estimate import estimate
+from feitian_sim.experiments.estimate.extrapolation import Account, measured_costs
+from feitian_sim.experiments.estimate.pieces import Piece, pieces_of
+from feitian_sim.experiments.estimate.pilot import Pilot, pilot_run
+from feitian_sim.experiments.runs import progress
+from feitian_sim.experiments.runs.progress import Progress, ProgressReporter
 from feitian_sim.scenario import Loaded, load_text
 
 HEAD = """

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from feitian_sim.experiments.progress import Progress, ProgressReporter
+from feitian_sim.experiments.runs.progress import Progress, ProgressReporter
 
 
 def test_events_of_finished_runs_count() -> None:

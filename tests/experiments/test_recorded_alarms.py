@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments.recorded_alarms import counted_samples
+from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.validation_config import RecordedSeries

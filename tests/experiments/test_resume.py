@@ -17,11 +17,11 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.executors import DaskEngine, LocalEngine, engine_of
-from feitian_sim.experiments.run_folder import finished_runs
-from feitian_sim.experiments.status import status_of
-from feitian_sim.experiments.study import SOURCE
-from feitian_sim.experiments.sweep import SweepOptions, resume, sweep
+from feitian_sim.experiments.runs.executors import DaskEngine, LocalEngine, engine_of
+from feitian_sim.experiments.runs.run_folder import finished_runs
+from feitian_sim.experiments.studies.status import status_of
+from feitian_sim.experiments.studies.study import SOURCE
+from feitian_sim.experiments.studies.sweep import SweepOptions, resume, sweep
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.trust import Trust, trusting
 
@@ -146,7 +146,7 @@ def test_a_run_that_kills_its_process_twice_is_set_aside(tmp_path: Path):
 
 
 def test_an_interrupted_sweep_is_taken_up(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    from feitian_sim.experiments import task as module
+    from feitian_sim.experiments.runs import task as module
 
     whole = sweep(queue, options(tmp_path / "whole"))
 
@@ -219,12 +219,12 @@ def test_dask_at_an_address_that_is_given(longer: Path, undisturbed: str, tmp_pa
 
 @pytest.mark.slow
 def test_dask_workers_with_other_code_are_refused(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr("feitian_sim.experiments.executors.source_hash", lambda: "that of another version")
+    monkeypatch.setattr("feitian_sim.experiments.runs.executors.source_hash", lambda: "that of another version")
     with pytest.raises(EnvironmentRefusal, match="another feitian_sim than this process"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine(None, 1), output=tmp_path))
 
 
 def test_a_dask_address_where_nobody_listens(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    monkeypatch.setattr("feitian_sim.experiments.executors._DASK_TIMEOUT_S", 1)
+    monkeypatch.setattr("feitian_sim.experiments.runs.executors._DASK_TIMEOUT_S", 1)
     with pytest.raises(EnvironmentRefusal, match="no Dask scheduler answers"):
         sweep(queue, SweepOptions(axes=AXES, engine=DaskEngine("tcp://127.0.0.1:1", 2), output=tmp_path))

@@ -7,8 +7,8 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.dayu.config import Answer
-from feitian_sim.experiments import verify
-from feitian_sim.experiments.rollout import Source, Steered, apply, kept_at, roll_back
+from feitian_sim.experiments.replay import verify
+from feitian_sim.experiments.rollouts.rollout import Source, Steered, apply, kept_at, roll_back
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 from tests.dayu.tiny_rollout import TEXT, tiny_rollout
 
@@ -110,7 +110,7 @@ def test_a_version_without_a_way_back_is_not_rolled_back(source: Source):
 
 def test_the_status_simulates_nothing(source: Source, monkeypatch: pytest.MonkeyPatch):
     found = step(source)
-    monkeypatch.setattr("feitian_sim.experiments.rollout.run_loaded", None)
+    monkeypatch.setattr("feitian_sim.experiments.rollouts.rollout.run_loaded", None)
     assert kept_at(source).kept == found.kept
     assert kept_at(Source(found.folder)).kept == found.kept
 

@@ -11,11 +11,11 @@ from typing import Any
 import pytest
 
 import feitian_sim
-from feitian_sim.experiments import run as running
-from feitian_sim.experiments.manifest import file_hash, total_digest
-from feitian_sim.experiments.results import Results
-from feitian_sim.experiments.run import Options, run
-from feitian_sim.experiments.verify import verify
+from feitian_sim.experiments.replay.verify import verify
+from feitian_sim.experiments.results.manifest import file_hash, total_digest
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.runs import run as running
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.kernel import EnvironmentRefusal, FactTables
 
 

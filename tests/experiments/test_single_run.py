@@ -6,8 +6,8 @@ import gc
 
 import pytest
 
-from feitian_sim.experiments import single_run
-from feitian_sim.experiments.progress import ProgressReporter
+from feitian_sim.experiments.runs import single_run
+from feitian_sim.experiments.runs.progress import ProgressReporter
 from feitian_sim.kernel import no_collection
 from feitian_sim.kuafu.rpc import Kuafu
 from feitian_sim.scenario import load_text

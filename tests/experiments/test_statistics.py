@@ -6,7 +6,7 @@ import math
 
 import pytest
 
-from feitian_sim.experiments.statistics import interval, mean, over_runs
+from feitian_sim.experiments.results.statistics import interval, mean, over_runs
 
 
 def test_one_run_has_no_interval() -> None:

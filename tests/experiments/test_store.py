@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.experiments import store
-from feitian_sim.experiments.lock import FolderLock
-from feitian_sim.experiments.store import building, locate, refusing
+from feitian_sim.experiments.results import store
+from feitian_sim.experiments.results.lock import FolderLock
+from feitian_sim.experiments.results.store import building, locate, refusing
 from feitian_sim.kernel import EnvironmentRefusal
 
 

@@ -11,14 +11,14 @@ import ruamel.yaml
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.executors import engine_of
-from feitian_sim.experiments.study import points_of
-from feitian_sim.experiments.sweep import SweepOptions, sweep
+from feitian_sim.experiments.runs.executors import engine_of
+from feitian_sim.experiments.studies.study import points_of
+from feitian_sim.experiments.studies.sweep import SweepOptions, sweep
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.overrides import split_axes
-from feitian_sim.scenario.problems import ScenarioProblems
+from feitian_sim.scenario.source.overrides import split_axes
 
 AXES = {"load[0].service.mean": ("1ms", "2ms"), "cluster.machine.cores": ("1", "2", "4")}
 
@@ -60,7 +60,7 @@ def test_several_processes_leave_what_one_leaves(queue: Path, tmp_path: Path):
 
 def test_a_point_is_the_run_that_its_values_would_give_alone(queue: Path, tmp_path: Path):
     """Common random numbers: the seed is one, and an axis changes nothing but its key."""
-    from feitian_sim.experiments.run import Options, run
+    from feitian_sim.experiments.runs.run import Options, run
 
     swept = sweep(queue, SweepOptions(axes={"cluster.machine.cores": ("2", "4")}, output=tmp_path / "sweep"))
     alone = run(queue, Options(overrides=("cluster.machine.cores=4",), output=tmp_path / "alone"))
@@ -151,7 +151,7 @@ def test_a_sweep_without_a_figure_says_why(
 
 
 def test_an_interrupted_sweep_keeps_what_is_finished(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    from feitian_sim.experiments import task as module
+    from feitian_sim.experiments.runs import task as module
 
     def stopped_at_the_second(loaded, run, reporter, position=None):
         if loaded.scenario.cluster.machine.cores == 2:
@@ -170,7 +170,7 @@ def test_an_interrupted_sweep_keeps_what_is_finished(queue: Path, tmp_path: Path
 
 
 def test_a_run_that_fails_does_not_take_the_others_along(queue: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch):
-    from feitian_sim.experiments import task as module
+    from feitian_sim.experiments.runs import task as module
 
     def sometimes(loaded, run, reporter, position=None):
         if loaded.scenario.cluster.machine.cores == 2:

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.validate import Validated, validate
+from feitian_sim.experiments.validation.validate import Validated, validate
 from feitian_sim.kernel import ScenarioError
 
 SECTION = """

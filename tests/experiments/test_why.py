@@ -10,9 +10,9 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.results import Results
-from feitian_sim.experiments.run import Options, run
-from feitian_sim.experiments.why import why
+from feitian_sim.experiments.replay.why import why
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
 
 #: Two faults: only the second is the reason for what fails.

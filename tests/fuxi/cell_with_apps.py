@@ -33,8 +33,8 @@ from feitian_sim.fuxi.worker_messages import (
 from feitian_sim.kernel import SECOND, Fact
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.wiring import Platform
 
 GIB = 1 << 30
 CORE = (1000, GIB, 0)

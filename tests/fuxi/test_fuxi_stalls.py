@@ -8,7 +8,7 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.experiments.run import Options, run
+from feitian_sim.experiments.runs.run import Options, run
 from feitian_sim.fuxi.stalls import stalled
 from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario import build, load_text

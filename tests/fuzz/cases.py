@@ -16,12 +16,12 @@ from typing import Any, get_args
 from hypothesis import HealthCheck, Phase, given, seed, settings
 from hypothesis import strategies as st
 
-from feitian_sim.checking.catalogue import known_ids
 from feitian_sim.faults.config import FaultConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.placement import POLICIES
+from feitian_sim.runtime.lint import Problem, ScenarioProblems, dotted
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.problems import Problem, ScenarioProblems, dotted
+from feitian_sim.scenario.invariants import known_ids
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.figures import FIGURES
 from feitian_sim.workloads.config import KINDS

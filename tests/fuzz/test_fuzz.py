@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.experiments.answer.phases import fault_windows
 from feitian_sim.kernel.metric import Tables
-from feitian_sim.scenario.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, Ran
 from tests.fuzz import oracles
 from tests.fuzz.campaign import read_finding, write_finding
 from tests.fuzz.cases import Case, case_of, settled

@@ -9,11 +9,11 @@ from dataclasses import dataclass, replace
 
 import pytest
 
-from feitian_sim.checking.catalogue import known_ids
 from feitian_sim.experiments.check.run_trial import Finding, judge
 from feitian_sim.experiments.check.shrink import Shrinker, Shrunk
 from feitian_sim.experiments.check.trial import Arena
 from feitian_sim.scenario import load
+from feitian_sim.scenario.invariants import known_ids
 
 Patch = pytest.MonkeyPatch
 Hit = Callable[[], None]

@@ -7,7 +7,7 @@ from typing import Any
 
 from feitian_sim.kuafu.load_balancing import Balancer
 from feitian_sim.nuwa.discovery import Registration, Resolver, directory_of
-from feitian_sim.workloads.rpc_load import RpcProcesses
+from feitian_sim.workloads.rpc.calls import RpcProcesses
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _m = Mutant

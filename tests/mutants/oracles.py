@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
 
-from feitian_sim.checking.catalogue import known_ids
 from feitian_sim.experiments.check.run_trial import UNHANDLED
+from feitian_sim.scenario.invariants import known_ids
 from tests.mutants.row import Row
 
 

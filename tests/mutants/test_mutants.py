@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from feitian_sim.checking.catalogue import known_ids
+from feitian_sim.scenario.invariants import known_ids
 from tests.mutants.first_try import FIRST_TRY, first_try_words
 from tests.mutants.mutant import Hunted, Mutant, hunted, planted, shrunk
 from tests.mutants.oracles import finder_words, idle, unjustified

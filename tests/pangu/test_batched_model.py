@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.estimate import estimate
+from feitian_sim.experiments.estimate.estimate import estimate
 from feitian_sim.kernel import DAY, HOUR, ScenarioError
 from feitian_sim.kernel.metric import STATISTICS, Durations
 from feitian_sim.pangu.batched import arrays, loops
@@ -17,10 +17,11 @@ from feitian_sim.pangu.placement import POLICIES, placement_from
 from feitian_sim.pangu.placement import pangu as pangu_placement
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import is_vectorised, obeying
-from feitian_sim.scenario import Loaded, batched_limits
-from feitian_sim.scenario.batched import BatchedRuns
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint import batched_limits
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import Ran, build
+from feitian_sim.scenario.platform.batched import BatchedRuns
+from feitian_sim.scenario.platform.wiring import Ran, build
 
 CHUNK = 64 << 20
 HUNDRED = {"racks": 10, "machines_per_rack": 10, "machine": {"disks": 4}}

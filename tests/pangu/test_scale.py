@@ -16,7 +16,7 @@ from feitian_sim.kuafu import Kuafu
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 
 
 @pytest.mark.slow

@@ -7,7 +7,7 @@ import pytest
 
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import Ran, build
 
 CELL = """
 name: cell

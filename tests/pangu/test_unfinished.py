@@ -10,7 +10,7 @@ from cell_bench import CellBench
 
 from feitian_sim.kernel.metric import AtLeast, most
 from feitian_sim.scenario import Loaded, load_text
-from feitian_sim.scenario.wiring import Ran, build
+from feitian_sim.scenario.platform.wiring import Ran, build
 
 
 def ran(text: str) -> tuple[Ran, list[bool]]:

@@ -10,8 +10,8 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from feitian_sim.experiments.statistics import over_runs
-from feitian_sim.experiments.summary import metric_row, units_of
+from feitian_sim.experiments.results.statistics import over_runs
+from feitian_sim.experiments.results.summary import metric_row, units_of
 from feitian_sim.kernel.metric import measure, measure_kinds
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.report.figure_builder import Drawing, Omitted

@@ -5,7 +5,7 @@ from __future__ import annotations
 import numpy as np
 from test_incident_phases import tables
 
-from feitian_sim.report.figures.queries import slowest_curve
+from feitian_sim.report.figures.odps import slowest_curve
 
 
 def test_each_window_has_its_slowest_statement() -> None:

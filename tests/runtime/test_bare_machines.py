@@ -14,8 +14,8 @@ from feitian_sim.kernel import SECOND, ScenarioError, StrictModel
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.wiring import Platform
 from feitian_sim.shennong.wiring import ShennongCell
 
 

@@ -10,7 +10,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 
 
 def test_a_change_of_one_machine_leaves_nothing_for_a_review_of_all(scenarios: Path):

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load, load_text
-from feitian_sim.scenario.problems import ScenarioProblems
 from feitian_sim.shennong.rules import Rule, rules_in_force
 
 TEXT = """\

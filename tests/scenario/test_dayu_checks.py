@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.dayu.wiring import DayuCell
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.problems import ScenarioProblems
 from feitian_sim.scenario.rollouts import dayu_roles, planned
 
 TEXT = """\

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.scenario.extends import read_extended
-from feitian_sim.scenario.problems import Position, ScenarioProblems
+from feitian_sim.runtime.lint import Position, ScenarioProblems
+from feitian_sim.scenario.source.extends import read_extended
 
 
 @pytest.fixture

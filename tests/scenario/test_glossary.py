@@ -47,7 +47,7 @@ def test_every_fact_policy_fault_load_and_metric_is_explained_in_words() -> None
 
 
 def test_every_fact_that_a_run_can_emit_is_known() -> None:
-    from feitian_sim.scenario import wiring
+    from feitian_sim.scenario.platform import wiring
 
     assert wiring
     known = set(fact_kinds())  # First, since it imports the modules of loads that no earlier test may have run.

@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from feitian_sim.runtime.lint import KeyPath, Problem, ScenarioProblems
 from feitian_sim.scenario.load import Loaded, load_text
-from feitian_sim.scenario.problems import KeyPath, Problem, ScenarioProblems
-from feitian_sim.scenario.source import parse
+from feitian_sim.scenario.source.parse import parse
 
 TEXT = Path(__file__).with_name("full.yaml").read_text(encoding="utf-8")
 ODD: tuple[Any, ...] = (

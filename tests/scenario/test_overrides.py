@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.scenario.overrides import apply, key_path
-from feitian_sim.scenario.source import parse
+from feitian_sim.scenario.source.overrides import apply, key_path
+from feitian_sim.scenario.source.parse import parse
 
 TEXT = "cluster: {racks: 3}\npangu: ~\nload: [{kind: write}, {kind: read}]\nplacement: hdfs\n"
 

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from feitian_sim.runtime.lint import Position, ScenarioProblems
 from feitian_sim.scenario.plugins import blamed, instance_of, is_reference, load_class
-from feitian_sim.scenario.problems import Position, ScenarioProblems
 
 HERE = Position("s.yaml", 3, 14)
 POLICY = """\

@@ -10,8 +10,8 @@ import pytest
 
 from feitian_sim.scenario import ScenarioProblems, explain, keys, load_text, scenario_schema
 from feitian_sim.scenario.model import Scenario
-from feitian_sim.scenario.schema_walk import annotation_of, branches, field_names
-from feitian_sim.scenario.source import parse
+from feitian_sim.scenario.source.parse import parse
+from feitian_sim.scenario.source.schema_walk import annotation_of, branches, field_names
 
 jsonschema = pytest.importorskip("jsonschema")
 

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.scenario.problems import Position, ScenarioProblems
-from feitian_sim.scenario.source import parse, read
+from feitian_sim.runtime.lint import Position, ScenarioProblems
+from feitian_sim.scenario.source.parse import parse, read
 
 
 def write(folder: Path, text: str | bytes, name: str = "s.yaml") -> Path:

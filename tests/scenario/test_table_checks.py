@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from feitian_sim.runtime.lint import ScenarioProblems
 from feitian_sim.scenario import load_text
-from feitian_sim.scenario.problems import ScenarioProblems
 
 TEXT = """\
 name: tables

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 from tests.scenario.test_wiring import queue
 
 

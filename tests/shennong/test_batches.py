@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import build
+from feitian_sim.scenario.platform.wiring import build
 
 TEXT = """
 name: batches

@@ -9,7 +9,7 @@ import pytest
 
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario.load import load_text
-from feitian_sim.scenario.wiring import Platform, build
+from feitian_sim.scenario.platform.wiring import Platform, build
 from feitian_sim.shennong.messages import AskFigure, FigureOverTime
 from feitian_sim.shennong.ports import ANALYSIS_PORT
 from feitian_sim.shennong.wiring import ShennongCell

@@ -10,8 +10,8 @@ import pytest
 from feitian_sim.hardware.memory import BASE_BYTES
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.scenario.wiring import Platform
 
 SCENARIO = """\
 name: measured

@@ -8,7 +8,7 @@ import numpy as np
 import pytest
 from shennong_subjects import disks, seen
 
-from feitian_sim.experiments.recorded_alarms import counted_samples
+from feitian_sim.experiments.validation.recorded_alarms import counted_samples
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import load
 from feitian_sim.scenario.validation_config import RecordedSeries

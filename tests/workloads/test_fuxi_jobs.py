@@ -10,13 +10,13 @@ import pytest
 from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.fuxi.job.plan import plan_of
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
+from feitian_sim.fuxi.loads.trace_inputs import inputs_of
+from feitian_sim.fuxi.loads.trace_plans import TOO_LARGE, MachineSize, arrivals_of, plan_of_trace
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation
 from feitian_sim.scenario import build, load
-from feitian_sim.workloads.fuxi_config import FuxiJobsLoad, FuxiTraceLoad
-from feitian_sim.workloads.job_templates import JobChoice, JobFile, PaperJob, SortJob
-from feitian_sim.workloads.trace_inputs import inputs_of
-from feitian_sim.workloads.trace_plans import TOO_LARGE, MachineSize, arrivals_of, plan_of_trace
 from feitian_sim.workloads.traces import TraceAccount, TraceJob, TraceTask
 
 GB = 10**9

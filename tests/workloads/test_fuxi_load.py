@@ -16,10 +16,10 @@ from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, ScenarioError, Simulation
 from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.scenario.lint.loads import check_load, missing_files
+from feitian_sim.scenario.load_metrics import METRICS
 from feitian_sim.workloads.config import LoadConfig
 from feitian_sim.workloads.context import RunningLoad
-from feitian_sim.workloads.metrics import METRICS
-from feitian_sim.workloads.validation import check_load, missing_files
 
 LOAD: TypeAdapter[Any] = TypeAdapter(LoadConfig)
 CLUSTER = ClusterConfig.model_validate({"racks": 2, "machines_per_rack": 2, "machine": {"memory": "100GB"}})

@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 import feitian_sim
+from feitian_sim.fuxi.loads.config import FuxiTraceLoad
+from feitian_sim.fuxi.loads.trace_plans import TOO_LARGE, MachineSize, arrivals_of
 from feitian_sim.fuxi.resources import Dimensions
 from feitian_sim.hardware import MachineConfig
 from feitian_sim.hardware.machine_list import read_machines
 from feitian_sim.kernel import SECOND
 from feitian_sim.kernel.units import GIB
-from feitian_sim.workloads.fuxi_config import FuxiTraceLoad
-from feitian_sim.workloads.trace_plans import TOO_LARGE, MachineSize, arrivals_of
 from feitian_sim.workloads.traces import Selection, read_jobs
 
 PODS = """\

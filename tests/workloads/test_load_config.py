@@ -9,8 +9,8 @@ import pytest
 from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.scenario.lint.loads import check_load, load_names
 from feitian_sim.workloads.config import LoadConfig
-from feitian_sim.workloads.validation import check_load, load_names
 
 LOAD: TypeAdapter[Any] = TypeAdapter(LoadConfig)
 CLUSTER = ClusterConfig(racks=2, machines_per_rack=2)

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.workloads.flow_rows import FlowRow, read_flows, start_ns
+from feitian_sim.workloads.hardware.flow_rows import FlowRow, read_flows, start_ns
 
 HEADER = "id,start_s,src,dst,bytes\n"
 

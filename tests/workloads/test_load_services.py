@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND, ScenarioError
 from feitian_sim.kuafu import Verdict
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, Ran
 
 HEAD = """\
 name: services

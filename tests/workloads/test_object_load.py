@@ -9,7 +9,7 @@ import pytest
 from feitian_sim.checking.client_histories import LinearizableObjects
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 
 HEAD = """\
 name: objects

@@ -7,8 +7,8 @@ from collections import Counter
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Simulation
-from feitian_sim.workloads.object_config import ObjectsLoad
-from feitian_sim.workloads.object_requests import RequestLog, cosbench_mix, source_of
+from feitian_sim.services.oss.loads.config import ObjectsLoad
+from feitian_sim.services.oss.loads.object_requests import RequestLog, cosbench_mix, source_of
 
 STREAM = Simulation(seed=1).stream("test")
 SPLIT = """

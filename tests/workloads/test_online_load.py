@@ -10,8 +10,8 @@ from pydantic import ValidationError
 
 import feitian_sim
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.workloads.mix_files import read_mix
-from feitian_sim.workloads.online_config import MIXES, OnlineLoad
+from feitian_sim.pangu.loads.mix_files import read_mix
+from feitian_sim.pangu.loads.online_config import MIXES, OnlineLoad
 
 SECTORS = "0 1 800 16 1\n5 1 900 16 1\n9 2 100 9 0\n"
 SCSI = "version,time,op,size,lbn\n1,5,28,65536,7\n1,5,2a,512,7\n1,6,35,0,0\n"

@@ -9,11 +9,11 @@ import pytest
 from rds_bench import RdsBench
 
 from feitian_sim.kernel import ScenarioError
+from feitian_sim.services.rds.loads.bank import BankClients
+from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
+from feitian_sim.services.rds.loads.mixes import read_mix
+from feitian_sim.services.rds.loads.oltp import OltpClients
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.rds_bank import BankClients
-from feitian_sim.workloads.rds_config import RdsBankLoad, RdsOltpLoad
-from feitian_sim.workloads.rds_load import OltpClients
-from feitian_sim.workloads.rds_mixes import read_mix
 
 XML = """<parameters><works><work><time>60</time><rate>100</rate>
   <weights bench="tpcc">45,55</weights><weights bench="chbenchmark">3</weights></work></works>

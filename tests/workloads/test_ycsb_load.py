@@ -12,7 +12,7 @@ from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.models import Deterministic
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.services.ots.records import first_cell, record_name
 
 HEAD = """\

@@ -9,9 +9,9 @@ from typing import Any
 import pytest
 
 from feitian_sim.kernel import ScenarioError, Stream
+from feitian_sim.services.ots.loads.config import CORE, YcsbLoad, read_properties
+from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser, zipf_rank
 from feitian_sim.services.ots.records import fnv_hash
-from feitian_sim.workloads.record_choice import Ranges, RecordChooser, zipf_rank
-from feitian_sim.workloads.ycsb_config import CORE, YcsbLoad, read_properties
 
 
 def _load(**said: Any) -> YcsbLoad:

@@ -12,12 +12,12 @@ from pydantic import TypeAdapter
 from feitian_sim.experiments.answer.requests import WindowStats, requests_of
 from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
-from feitian_sim.experiments.fact_lookup import FactLookup
-from feitian_sim.experiments.goals import main_values, value_names
+from feitian_sim.experiments.replay.fact_lookup import FactLookup
+from feitian_sim.experiments.studies.goals import main_values, value_names
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.metrics import declared
-from feitian_sim.workloads.validation import load_names
 
 _MAX_HEADLINES = 4
 

@@ -9,7 +9,7 @@ from operator import attrgetter
 from feitian_sim.experiments.answer.answer import Answer, LoadResult
 from feitian_sim.experiments.answer.requests import WindowStats
 from feitian_sim.experiments.answer.timeline import Link
-from feitian_sim.experiments.summary import Verdict
+from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.kernel.number_format import format_number, format_quantity, format_seconds
 
 Row = tuple[str, ...]

@@ -13,7 +13,7 @@ import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.answer.requests import Requests
-from feitian_sim.experiments.rollout_history import rollouts_of
+from feitian_sim.experiments.rollouts.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Column, Floats, Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.services.ecs.metrics import outages

@@ -14,10 +14,10 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, judge
 from feitian_sim.experiments.check.shrink import Shrunk
 from feitian_sim.experiments.check.trial import Arena, Trial
-from feitian_sim.experiments.confinement import child, make_folder, write_file
+from feitian_sim.experiments.results.confinement import child, make_folder, write_file
 from feitian_sim.kernel import EnvironmentRefusal, InvariantError, Simulation
 from feitian_sim.scenario import Loaded, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 
 #: Number of facts that are shown before a violation.
 _CONTEXT = 25

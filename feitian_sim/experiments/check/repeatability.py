@@ -12,7 +12,7 @@ import sys
 
 from feitian_sim.experiments.check.run_trial import judge
 from feitian_sim.experiments.check.trial import Arena
-from feitian_sim.experiments.same_code import environment
+from feitian_sim.experiments.runs.same_code import environment
 from feitian_sim.scenario import load
 
 _HASH_SEEDS = ("11", "12")

@@ -12,7 +12,7 @@ from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.experiments.check.coverage import Item, Tally
 from feitian_sim.experiments.check.trial import Arena, Trial
 from feitian_sim.kernel import InvariantError, ScenarioError
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 
 #: The invariant that an error in the platform's code violates.
 UNHANDLED = "G5"

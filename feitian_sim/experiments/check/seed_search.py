@@ -15,17 +15,17 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
-from feitian_sim.checking.catalogue import known_invariants
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.remedies import remedy
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.run_trial import Finding, judge
 from feitian_sim.experiments.check.trial import Arena
-from feitian_sim.experiments.executors import one_process
-from feitian_sim.experiments.signals import raise_if_requested
+from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.experiments.runs.executors import one_process
 from feitian_sim.kernel import FactBus, ScenarioError
 from feitian_sim.scenario import load
-from feitian_sim.scenario.wiring import checker_of
+from feitian_sim.scenario.invariants import known_invariants
+from feitian_sim.scenario.platform.wiring import checker_of
 
 #: Most seeds in a worker's batch, and fewest batches of a worker: all workers then end at about the same time.
 _BATCH = 25

@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 
 from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, judge
 from feitian_sim.experiments.check.trial import Arena, Trial
-from feitian_sim.experiments.signals import raise_if_requested
+from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.kernel import ScenarioError, Simulation
 
 T = TypeVar("T")

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from operator import attrgetter
 
-from feitian_sim.checking.catalogue import safety_ids
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.scenario import Scenario
+from feitian_sim.scenario.invariants import safety_ids
 
 #: The time-outs that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
 _KEYS = (

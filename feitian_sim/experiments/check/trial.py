@@ -30,11 +30,11 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.scenario import Loaded, Scenario, load
+from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, log_sizes, roles
 from feitian_sim.services.ace.ports import CONTROL_ROLE
 from feitian_sim.services.ecs.ports import MASTER_ROLE as ECS_MASTER_ROLE
 from feitian_sim.shennong.ports import SERVICE_ROLES
-from feitian_sim.workloads.validation import load_names
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.

@@ -18,7 +18,7 @@ import numpy.typing as npt
 from feitian_sim.experiments.bottleneck import Bottleneck
 from feitian_sim.experiments.durability.limits import binding_limit, detection_note
 from feitian_sim.experiments.durability.plain import plain_losses
-from feitian_sim.experiments.signals import raise_if_requested
+from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.faults.cluster_names import machine_of, places
 from feitian_sim.faults.disks import DiskFail
 from feitian_sim.faults.fault import Fault
@@ -40,9 +40,9 @@ from feitian_sim.pangu.redundancy import LocalReconstruction
 from feitian_sim.pangu.repair_limits import LIMITS, NO_TARGET
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.batched import BatchedRuns, Outcome
-from feitian_sim.scenario.batched_limits import check_memory
 from feitian_sim.scenario.failure_sources import failure_sources, with_lasting_as_lost
+from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.platform.batched import BatchedRuns, Outcome
 
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from feitian_sim.experiments.statistics import interval, mean
+from feitian_sim.experiments.results.statistics import interval, mean
 from feitian_sim.kernel import SECOND, YEAR, Simulation
 from feitian_sim.pangu.durability.estimates import Amount, Losses
 from feitian_sim.pangu.survey.capacity import full_capacity

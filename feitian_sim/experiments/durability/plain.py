@@ -7,10 +7,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from feitian_sim.experiments.statistics import CONFIDENCE, wilson
+from feitian_sim.experiments.results.statistics import CONFIDENCE, wilson
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.durability.estimates import Amount, Floats, Losses, hazard_of
-from feitian_sim.scenario.batched import Outcome
+from feitian_sim.scenario.platform.batched import Outcome
 
 #: Losses that follow each other so closely are one incident: the window of a burst in Ford et al., OSDI 2010.
 _TOGETHER_NS = 120 * SECOND

@@ -14,7 +14,7 @@ from feitian_sim.pangu.durability.verdict import NAMES
 from feitian_sim.pangu.survey.layout import Layout
 from feitian_sim.pangu.survey.measures import apart_ratio, domain_risk
 from feitian_sim.scenario import Loaded
-from feitian_sim.scenario.batched import Outcome
+from feitian_sim.scenario.platform.batched import Outcome
 from feitian_sim.scenario.validation_config import OF_LOSSES, DurabilityEstimate
 
 

@@ -15,16 +15,16 @@ from hashlib import blake2b
 from pathlib import Path
 from typing import Any
 
-from feitian_sim.experiments import manifest
-from feitian_sim.experiments.confinement import text_file, write_file
 from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
-from feitian_sim.experiments.repetition import recorded_dirs
-from feitian_sim.experiments.run import copy_own_classes
-from feitian_sim.experiments.store import building, refusing
-from feitian_sim.experiments.stored_scenario import copy_inputs, input_dirs
-from feitian_sim.experiments.study import Axes, Point, axes_of, points_of
-from feitian_sim.experiments.summary import write_json
+from feitian_sim.experiments.replay.repetition import recorded_dirs
+from feitian_sim.experiments.results import manifest
+from feitian_sim.experiments.results.confinement import text_file, write_file
+from feitian_sim.experiments.results.store import building, refusing
+from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs
+from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.experiments.runs.run import copy_own_classes
+from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of
 from feitian_sim.kernel import ScenarioError, SimulatedError
 from feitian_sim.pangu.durability.estimates import Amount
 from feitian_sim.pangu.durability.verdict import Finding

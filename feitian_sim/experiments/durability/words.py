@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from feitian_sim.experiments.durability.figures import YEAR_S
-from feitian_sim.experiments.statistics import lowest
+from feitian_sim.experiments.results.statistics import lowest
 from feitian_sim.pangu.durability.verdict import NAMES
 
 Part = Mapping[str, Any]

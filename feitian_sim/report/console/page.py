@@ -15,7 +15,7 @@ from typing import Any
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows
-from feitian_sim.experiments.confinement import child, output_file
+from feitian_sim.experiments.results.confinement import child, output_file
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.fact_tables import packed_facts, rows_between, thinned
 from feitian_sim.report.console.packing import TICKS_PER_S, Packer

@@ -21,9 +21,9 @@ from werkzeug.exceptions import HTTPException
 from werkzeug.serving import BaseWSGIServer, WSGIRequestHandler, make_server
 
 from feitian_sim.dayu.config import Answer
-from feitian_sim.experiments.progress import Progress
-from feitian_sim.experiments.rollout import Source, apply, kept_at, last_plan
-from feitian_sim.experiments.run import Render
+from feitian_sim.experiments.rollouts.rollout import Source, apply, kept_at, last_plan
+from feitian_sim.experiments.runs.progress import Progress
+from feitian_sim.experiments.runs.run import Render
 from feitian_sim.kernel import EnvironmentRefusal
 from feitian_sim.kernel.errors import FeitianError
 from feitian_sim.report.console.gate import gate_document

@@ -10,28 +10,23 @@ from collections.abc import Callable
 from types import MappingProxyType
 
 from feitian_sim.report.figure_builder import Drawing, Omitted
+from feitian_sim.report.figures import ace as pages
 from feitian_sim.report.figures import (
     alarms,
     attempts,
     completion,
     coordination,
     dag,
-    databases,
     decisions,
     detection,
     disk_use,
     flows,
     gantt,
-    instances,
     job_queue,
     latency,
     layers,
     machine_use,
-    migrations,
-    objects,
-    pages,
     power,
-    queries,
     quota,
     recovery,
     redundancy,
@@ -39,11 +34,16 @@ from feitian_sim.report.figures import (
     resources,
     rollout,
     service,
-    tables,
     throughput,
     traffic,
     waiting,
 )
+from feitian_sim.report.figures import ecs_hosts as instances
+from feitian_sim.report.figures import ecs_migrations as migrations
+from feitian_sim.report.figures import odps as queries
+from feitian_sim.report.figures import oss as objects
+from feitian_sim.report.figures import ots as tables
+from feitian_sim.report.figures import rds as databases
 from feitian_sim.report.run_data import Evidence
 
 Figure = Callable[[Evidence, float, bool], Drawing | Omitted]

@@ -3,7 +3,7 @@
 The tenant first makes a few things of its own, the *fixture*: a table, a bucket, instances. Then it sends requests that
 are drawn from its service's table, each with the code that it must get. In the end it reads the fixture, which must be as
 it was made. A step whose answer decides nothing, such as a time-out, is repeated. The invariants of
-:mod:`feitian_sim.checking.tenants` judge the answers.
+:mod:`feitian_sim.workloads.wrong_requests.invariants` judge the answers.
 
 Each service has one file here, with its fixture and its table.
 """

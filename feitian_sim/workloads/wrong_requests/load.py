@@ -16,6 +16,8 @@ from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant
 #: Pause before a step is tried again.
 _AGAIN_NS = 300 * MILLISECOND
 
+_PACKAGES = {"nuwa": "workloads.nuwa", "pangu": "pangu.loads"}
+
 
 class WrongRequests:
     """Load of wrong requests: a tenant that sends one request at a time."""
@@ -30,7 +32,9 @@ class WrongRequests:
         """See :class:`RunningLoad`."""
         service = self.config.service
         self._sim = context.sim
-        self._tenant: Tenant = resolved(f"{__package__}.{service}:{service.title()}Tenant")(context, self.name)
+        self._tenant: Tenant = resolved(
+            f"feitian_sim.{_PACKAGES.get(service, f'services.{service}.loads')}.invalid_requests:{service.title()}Tenant"
+        )(context, self.name)
         self._choices, self._pauses = (context.stream(self.name, "tenant", purpose) for purpose in ("choice", "think"))
 
     def start(self) -> None:

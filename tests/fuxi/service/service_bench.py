@@ -7,8 +7,8 @@ from typing import Any
 
 from fake_guard import PlainGuard
 
-from feitian_sim.checking.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
 from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.invariants.partitions import KeySpaceIsCovered, OneOwner, WritesAreRead
 from feitian_sim.fuxi.service.application import ServiceApplication
 from feitian_sim.fuxi.service.client import ServiceClient
 from feitian_sim.fuxi.service.description import ServiceDescription

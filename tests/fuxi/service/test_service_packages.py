@@ -17,7 +17,7 @@ from feitian_sim.fuxi.worker_messages import WorkerState
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform, Ran
+from feitian_sim.scenario.platform.wiring import Platform, Ran
 
 M = "r0/m0"
 WHY = "role server needs package /apps/kv, which {} workers did not find in Pangu"

@@ -15,7 +15,7 @@ import pytest
 
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.rollout import Source, apply, kept_at, taken_up
+from feitian_sim.experiments.rollouts.rollout import Source, apply, kept_at, taken_up
 from feitian_sim.report.console.server import application
 from tests.dayu.tiny_rollout import TEXT, tiny_rollout
 from tests.report.browser import tab

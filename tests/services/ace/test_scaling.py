@@ -8,10 +8,10 @@ import pytest
 from ace_bench import AceBench
 
 from feitian_sim.kernel import SECOND
+from feitian_sim.scenario.platform.loads import set_up
 from feitian_sim.services.ace.config import ScaleConfig
 from feitian_sim.services.ace.control.scaling import Load, Scaler
-from feitian_sim.workloads.web_config import WebLoad
-from feitian_sim.workloads.wiring import set_up
+from feitian_sim.services.ace.loads.config import WebLoad
 
 
 def test_the_number_follows_the_load_within_its_limits():

@@ -10,7 +10,7 @@ import pytest
 from feitian_sim.authority.credentials import Credential
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.wiring import Platform
+from feitian_sim.scenario.platform.wiring import Platform
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.records import first_cell, record_name

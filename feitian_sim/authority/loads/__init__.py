@@ -1,0 +1,1 @@
+"""Loads of the security service: key rotation."""

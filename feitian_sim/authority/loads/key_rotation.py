@@ -1,0 +1,48 @@
+"""``key-rotation`` load: an operator orders the authority to change its key at intervals (Zhongkui's ``Rotate``)."""
+
+from __future__ import annotations
+
+from feitian_sim.authority.messages import Rotate
+from feitian_sim.authority.trust_agent import AUTHORITY
+from feitian_sim.faults.attack.config import KeyRotationLoad
+from feitian_sim.kernel import Simulation
+from feitian_sim.kuafu import ServiceCaller
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.workloads.context import LoadContext
+
+
+class KeyRotation:
+    """One operator. A failed order is repeated when the next one is due."""
+
+    def __init__(self, config: KeyRotationLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        machine = context.datacenter.client_machines[0]
+        owner = self._sim.owner(f"load.{self.name}.operator")
+        self._operator = ServiceCaller(
+            context.kuafu.endpoint(owner, machine, context.ports(1), context.identities.operator()),
+            context.cell(NuwaCell).agent(machine).resolver,
+            context.stream(self.name, "operator", "retry"),
+        )
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._rotate)
+
+    def _rotate(self) -> None:
+        if self.config.stop is not None and self._sim.now > self.config.stop:
+            return
+        self._operator.call(AUTHORITY, Rotate(), self.config.deadline, _over, _over)
+        self._sim.call_later(self.config.every, self._rotate)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return []
+
+
+def _over(_: object) -> None:
+    """The authority reports the result."""

@@ -1,0 +1,1 @@
+"""Rough estimates of what a run will cost."""

@@ -1,0 +1,121 @@
+"""Pilot run: the beginning of a run, simulated for some seconds, by which the time and memory of the whole are
+estimated.
+
+How long an event takes differs by the machine, the scenario and the version of this simulator. So it is measured rather
+than kept in a table.
+"""
+
+from __future__ import annotations
+
+import resource
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+from time import process_time
+
+from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.platform.wiring import build
+
+#: The part of the pilot run that counts as late: before it, the loads still begin and caches fill.
+OF_LATE = 0.6
+#: The clock is read at least so often in a run that is as long as the scenario says.
+_LOOKS = 2000
+#: Where much happens it is read more often: about once in so many processor seconds.
+_LOOK_EVERY_S = 0.04
+
+
+@dataclass(frozen=True, slots=True)
+class Pilot:
+    """The result of a pilot run; seconds are processor time, unless they are simulated."""
+
+    build_s: float
+    #: Simulated time and processor time since the beginning of the simulation, in order; without ``loading_s``.
+    looks: tuple[tuple[float, float], ...]
+    #: Whether it came to the end of the run, which may be before the scenario's duration.
+    is_whole: bool
+    #: Memory of the process when the platform was built, and in the end.
+    built_bytes: int
+    end_bytes: int
+    #: Its growth in a second of processor time of late.
+    grown_bytes_per_s: float = 0.0
+    #: Loading and compiling code, which a process does once for all its runs.
+    loading_s: float = 0.0
+
+
+class _Enough(BaseException):
+    """The time of the pilot run is over. No handler of the simulation catches it."""
+
+
+class _Watch:
+    """Reads the processor's clock while a simulation runs, and ends the simulation at a limit."""
+
+    def __init__(self, sim: Simulation, duration_ns: int, limit_s: float) -> None:
+        self._sim = sim
+        self._limit_s = self._left_s = limit_s
+        self._longest_ns = max(1, duration_ns // _LOOKS)
+        self._step_ns = min(self._longest_ns, SECOND // 1000)
+        self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), resident_bytes()
+        self.looks = [(0.0, 0.0)]
+        self.loading_s = 0.0
+        #: Growth of memory in the late part.
+        self.late_bytes = 0
+        sim.call_later(self._step_ns, self._look_again)
+
+    def look(self) -> float:
+        """Read the clock; returns the processor seconds since the last look."""
+        clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
+        took_s, spent_s = clock_s - self._clock_s, self.looks[-1][1]
+        if modules > self._modules and took_s > _LOOK_EVERY_S:
+            self.loading_s += took_s - _LOOK_EVERY_S
+            took_s = _LOOK_EVERY_S
+        elif spent_s > (1 - OF_LATE) * self._limit_s:
+            self.late_bytes += resident - self._bytes
+        self.looks.append((self._sim.now / SECOND, spent_s + took_s))
+        self._clock_s, self._modules, self._bytes = process_time(), modules, resident
+        return took_s
+
+    def _look_again(self) -> None:
+        took_s = self.look()
+        # One long event, such as placing all instances of a trace, says nothing about the rest.
+        self._left_s -= min(took_s, max(self._limit_s / 4, _LOOK_EVERY_S))
+        if self._left_s < 0:
+            raise _Enough
+        fitting_ns = round(self._step_ns * _LOOK_EVERY_S / max(took_s, _LOOK_EVERY_S / 2))
+        self._step_ns = max(1, min(fitting_ns, self._longest_ns))
+        self._sim.call_later(self._step_ns, self._look_again)
+
+
+def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> Pilot:
+    """Build the platform of a scenario and simulate for ``limit_s`` seconds of processor time, or to the end.
+
+    ``build_twice`` tells the time of building apart from that of loading its code.
+    """
+    began_s = process_time()
+    if build_twice:
+        build(loaded).dissolve()
+    first_s = process_time() - began_s
+    platform = build(loaded)
+    build_s, built_bytes = process_time() - began_s - first_s, resident_bytes()
+    watch = _Watch(platform.sim, loaded.scenario.duration, limit_s)
+    try:
+        platform.run()
+    except _Enough:
+        is_whole = False
+    else:
+        is_whole = True
+        watch.look()
+    end_bytes, grown = resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
+    platform.dissolve()
+    loading_s = watch.loading_s + max(0.0, first_s - build_s)
+    return Pilot(build_s, tuple(watch.looks), is_whole, built_bytes, end_bytes, grown, loading_s)
+
+
+def resident_bytes() -> int:
+    """Memory that this process has now; where the system does not tell, the most that it had."""
+    try:
+        pages = int(Path("/proc/self/statm").read_text(encoding="ascii").split()[1])
+    except OSError:
+        most = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
+        return most if sys.platform == "darwin" else most * 1024
+    return pages * resource.getpagesize()

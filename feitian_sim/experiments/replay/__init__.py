@@ -1,0 +1,1 @@
+"""Replay of stored runs: verification, differences and causes."""

@@ -1,0 +1,106 @@
+"""Recording of calls: repeats a finished run, and notes its calls and the lives of its daemons.
+
+Runs repeat exactly. So ordinary runs keep no calls, and pay nothing for them.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from math import inf
+
+from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
+from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
+from feitian_sim.kernel import SECOND
+from feitian_sim.kernel.facts import FactBus
+from feitian_sim.kuafu.facts import CallAnswered, CallArrived, CallEnded, CallMade
+from feitian_sim.trust import replaying
+
+
+@dataclass(slots=True)
+class Stay:
+    """Time that a call spent at one process, or the life of a daemon. ``end_ns`` is None if it had not ended."""
+
+    machine: str
+    process: str
+    start_ns: int
+    end_ns: int | None = None
+    error: str = ""
+
+    def end(self, time_ns: int, error: str = "") -> None:
+        """End it, unless it has ended."""
+        if self.end_ns is None:
+            self.end_ns, self.error = time_ns, error
+
+
+@dataclass(slots=True)
+class Call:
+    """A call at its caller, and at its server if it arrived there."""
+
+    method: str
+    address: str
+    caller: Stay
+    server: Stay | None = None
+
+
+class CallRecording:
+    """The calls that were made between two times, at most ``most``, and the lives of all daemons."""
+
+    def __init__(self, from_s: float = 0.0, to_s: float = inf, most: float = inf) -> None:
+        self._from_ns, self._to_ns, self._most = from_s * SECOND, to_s * SECOND, most
+        #: By number, in order.
+        self.calls: dict[int, Call] = {}
+        #: By machine, role and incarnation: the version and the life.
+        self.lives: dict[tuple[str, str, int], tuple[str, Stay]] = {}
+        #: Calls of that time for which there was no room, and when the first of them was made.
+        self.left_out = 0
+        self.full_at_s = inf
+
+    def subscribe(self, facts: FactBus) -> None:
+        """Listen to a simulation of which nothing is built yet."""
+        facts.subscribe(CallMade, self._made)
+        facts.subscribe(CallArrived, self._arrived)
+        facts.subscribe(CallAnswered, self._answered)
+        facts.subscribe(CallEnded, self._ended)
+        facts.subscribe(ProcessStarted, self._process_started)
+        facts.subscribe(ProcessEnded, self._process_ended)
+
+    def _made(self, time_ns: int, fact: CallMade) -> None:
+        if not self._from_ns <= time_ns <= self._to_ns:
+            return
+        if len(self.calls) < self._most:
+            self.calls[fact.number] = Call(fact.method, fact.address, Stay(fact.machine, fact.process, time_ns))
+        else:
+            self.left_out += 1
+            self.full_at_s = min(self.full_at_s, time_ns / SECOND)
+
+    def _arrived(self, time_ns: int, fact: CallArrived) -> None:
+        call = self.calls.get(fact.number)
+        if call is not None and call.server is None:
+            call.server = Stay(fact.machine, fact.process, time_ns)
+
+    def _answered(self, time_ns: int, fact: CallAnswered) -> None:
+        call = self.calls.get(fact.number)
+        if call is not None and call.server is not None:
+            call.server.end(time_ns, fact.error)
+
+    def _ended(self, time_ns: int, fact: CallEnded) -> None:
+        if fact.number in self.calls:
+            self.calls[fact.number].caller.end(time_ns, fact.error)
+
+    def _process_started(self, time_ns: int, fact: ProcessStarted) -> None:
+        self.lives[fact.machine, fact.role, fact.incarnation] = fact.version, Stay(fact.machine, fact.role, time_ns)
+
+    def _process_ended(self, time_ns: int, fact: ProcessEnded) -> None:
+        self.lives[fact.machine, fact.role, fact.incarnation][1].end(time_ns)
+
+
+@replaying()
+def record_calls(results: Results, one: Made, recording: CallRecording, listener: Listener | None = None) -> None:
+    """Repeat a run into ``recording``. Raises EnvironmentRefusal for a run that cannot be repeated."""
+    loaded = loaded_again(results, one.overrides)
+    reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
+    done = run_once(loaded, one.number, reporter, 0, subscribe=recording.subscribe)
+    check_repeated(results, one, done.record.digest)

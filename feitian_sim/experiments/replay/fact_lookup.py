@@ -1,0 +1,141 @@
+"""Finds the fact that tells how something ended, in the tables of a finished run: of a request, a job or a chunk.
+
+No list says which tables these are. A fact about a request of a load has the fields ``start_ns`` and ``load``, or an
+``owner`` that is called after the load, as ``pages-7`` is; one about a job or a chunk has a field of that name. So a new
+kind of load is found as soon as it tells facts.
+"""
+
+from __future__ import annotations
+
+from functools import cached_property
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import numpy as np
+
+from feitian_sim.experiments.results.confinement import child
+from feitian_sim.kernel import ScenarioError, Unfinished
+from feitian_sim.kernel.tables import Column, read_columns
+from feitian_sim.runtime.lint import shortened, suggestion
+from feitian_sim.runtime.load_requests import has_requests, loads_of
+
+
+class Told(NamedTuple):
+    """A fact of a run: its kind, and its row in the table of that kind."""
+
+    kind: str
+    row: int
+
+
+class LoadRequests(NamedTuple):
+    """The requests of one load that have ended: rows of one table."""
+
+    load: str
+    kind: str
+    rows: Column
+
+
+class FactLookup:
+    """Looks facts up in the folder of one run. All methods raise ScenarioError for what did not happen."""
+
+    def __init__(self, run_folder: Path) -> None:
+        self._folder = run_folder / "facts"
+        self._read: dict[str, dict[str, Column]] = {}
+
+    def fact(self, name: str) -> Told:
+        """The fact called ``kind:row``."""
+        kind, _, row = name.partition(":")
+        if kind not in self._kinds:
+            raise ScenarioError(f"no fact of kind {kind!r} happened{suggestion(kind, list(self._kinds))}")
+        count = len(self._columns(kind)["time_s"])
+        if not row.isdigit() or int(row) >= count:
+            raise ScenarioError(f"{name} names no fact; there are {kind}:0 to {kind}:{count - 1}")
+        return Told(kind, int(row))
+
+    def request(self, name: str) -> Told:
+        """The request called ``load:row``, or ``row`` where only one load has requests."""
+        load, _, row = name.rpartition(":")
+        loads = self.requests()
+        named = [one for one in loads if one.load == load] if load else loads
+        if not loads:
+            raise ScenarioError("no request of a load has ended in this run")
+        if not named:
+            raise ScenarioError(f"no load {load!r} has requests{suggestion(load, [one.load for one in loads])}")
+        found = [one for one in named if row.isdigit() and int(row) in one.rows]
+        if len(found) == 1:
+            return Told(found[0].kind, int(row))
+        if found:
+            names = ", ".join(f"{one.load}:{row}" for one in found)
+            raise ScenarioError(f"request {row}: several loads have one, name one of {names}")
+        there = "; ".join(f"{one.rows[0]} to {one.rows[-1]} of load {one.load} ({one.kind})" for one in named)
+        raise ScenarioError(f"request {name} did not happen; the run has requests {there}")
+
+    def requests(self) -> list[LoadRequests]:
+        """The requests of each load."""
+        found = []
+        for kind, names in self._kinds.items():
+            if has_requests(kind, names):
+                loads = loads_of(self._columns(kind))
+                found += [LoadRequests(load, kind, np.flatnonzero(loads == load)) for load in sorted(set(loads)) if load]
+        return found
+
+    def examples(self) -> list[tuple[str, str]]:
+        """What is worth asking about: the slowest request of each load and the first that failed, and the longest job."""
+        found = []
+        for load, kind, rows in self.requests():
+            columns = self._columns(kind)
+            lasted_s = columns["time_s"][rows] - columns["start_s"][rows]
+            slowest = int(np.argmax(lasted_s))
+            about = f"the slowest of {len(rows)} requests of {load}: {lasted_s[slowest]:.3g} s"
+            found.append((f"--request {load}:{rows[slowest]}", about))
+            errors = columns["error"][rows] if "error" in columns else np.full(len(rows), "")
+            failed = np.flatnonzero(errors != "")
+            if len(failed):
+                about = f"the first of {len(failed)} requests of {load} that failed: {errors[failed[0]]}"
+                found.append((f"--request {load}:{rows[failed[0]]}", about))
+        if Unfinished.kind in self._kinds:
+            columns = self._columns(Unfinished.kind)
+            waiting = np.flatnonzero((columns["load"] != "") & (columns["what"] != ""))
+            for load in sorted(set(columns["load"][waiting])):
+                rows = waiting[columns["load"][waiting] == load]
+                about = f"the first of {len(rows)} requests of {load} that had not ended with the run"
+                found.append((f"--fact {Unfinished.kind}:{rows[0]}", about))
+        for kind in (kind for kind, names in self._kinds.items() if {"job", "ran_s"} <= names):
+            columns = self._columns(kind)
+            longest = int(np.argmax(columns["ran_s"]))
+            about = f"the longest of {len(columns['job'])} jobs: {columns['ran_s'][longest]:.3g} s"
+            found.append((f"--job {columns['job'][longest]}", about))
+        return found
+
+    def last_about(self, field: str, name: str) -> Told:
+        """The last fact with this value in ``field``; of several at one instant the one that says how long it took."""
+        latest: tuple[float, bool, Told] | None = None
+        known: dict[Any, None] = {}
+        for kind, names in self._kinds.items():
+            if field not in names:
+                continue
+            columns = self._columns(kind)
+            texts = columns[field].astype(str)
+            known.update(dict.fromkeys(columns[field].tolist()))
+            rows = np.flatnonzero(texts == name)
+            if len(rows):
+                row = int(rows[-1])
+                one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), Told(kind, row)
+                latest = one if latest is None else max(latest, one)
+        if latest is None:
+            there = f"; the run tells of {shortened([str(one) for one in sorted(known)], 8)}" if known else ""
+            raise ScenarioError(f"nothing happened to {field} {name}{there}")
+        return latest[2]
+
+    @cached_property
+    def _kinds(self) -> dict[str, frozenset[str]]:
+        """The columns of each table."""
+        import pyarrow.parquet as pq
+
+        paths = sorted(self._folder.glob("*.parquet"))
+        return {path.stem: frozenset(pq.ParquetFile(path).schema_arrow.names) for path in paths}
+
+    def _columns(self, kind: str) -> dict[str, Column]:
+        if kind not in self._read:
+            self._read[kind] = read_columns(child(self._folder, f"{kind}.parquet"))
+        return self._read[kind]

@@ -1,0 +1,79 @@
+"""The runs of a results folder, and how to repeat each. A run repeats exactly: what was not kept can be found again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.reader import BASE, Results
+from feitian_sim.experiments.results.stored_scenario import load_stored
+from feitian_sim.experiments.runs.run_folder import run_folder
+from feitian_sim.experiments.studies.study import points_of
+from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.scenario import Loaded
+from feitian_sim.trust import replaying
+
+
+class Made(NamedTuple):
+    """One finished run: the settings of its point in a sweep, its number there, its digest and its folder."""
+
+    overrides: tuple[str, ...]
+    number: int
+    digest: str
+    folder: Path
+
+
+def made(results: Results) -> list[Made]:
+    """The finished runs, in order."""
+    runs, axes = results.directory / "runs", results.manifest.get("axes")
+    if not axes:
+        return [
+            Made((), number, digest, run_folder(runs / BASE, number)) for number, digest in enumerate(results.digests)
+        ]
+    failed = [(one["axes"], one["run"]) for one in results.document["failed"]]
+    points = points_of(axes)
+    settings = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
+    finished = (
+        (point, number)
+        for point in points
+        for number in range(int(results.manifest["runs"]))
+        if (dict(point.values), number) not in failed
+    )
+    return [
+        Made(
+            tuple(settings.get(point, point.overrides)), number, digest, run_folder(confined(runs, point.folder), number)
+        )
+        for (point, number), digest in zip(finished, results.digests, strict=False)
+    ]
+
+
+@replaying()
+def loaded_again(results: Results, overrides: tuple[str, ...] = ()) -> Loaded:
+    """The scenario of the results as it was run, with the settings of a point. Run it within ``replaying()``.
+
+    Raises ScenarioProblems that list its code and the files outside the folder, unless the level is ``Trust.ALL``.
+    """
+    return all_loaded_again(results, [overrides])[0]
+
+
+@replaying()
+def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> list[Loaded]:
+    """As :func:`loaded_again`, for the settings of several points; the error has the problems of all."""
+    path = results.directory / "scenario.resolved.yaml"
+    return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
+
+
+def recorded_dirs(manifest: Mapping[str, Any]) -> list[Path]:
+    """The folders in which the original run searched for its input files, according to its manifest."""
+    return [Path(folder) for folder in (manifest["base_dir"], *manifest.get("data_dirs", ()))]
+
+
+def check_repeated(results: Results, one: Made, digest: str) -> None:
+    """Raise EnvironmentRefusal if the repetition of a run has another digest."""
+    if digest != one.digest:
+        raise EnvironmentRefusal(
+            f"{results.directory} cannot be repeated: its digest was {one.digest}, now it is {digest}; the "
+            "code, or a file that the scenario reads, has changed since: run the scenario again, or use the code of then"
+        )

@@ -1,0 +1,175 @@
+"""``feitian why``: the chain of causes of what happened in a finished run, back to its root.
+
+Runs repeat exactly. So the run is repeated with its causes recorded, and ordinary runs pay nothing for them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, Literal
+
+import numpy as np
+
+from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, hops_of, words
+from feitian_sim.experiments.replay.fact_lookup import FactLookup, Told
+from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again, made
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
+from feitian_sim.experiments.runs.single_run import Done, run_once
+from feitian_sim.faults.facts import FaultStarted
+from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError, Unfinished
+from feitian_sim.kernel.cause_chain import CauseChains
+from feitian_sim.kernel.causes import OPERATION, ROOT, Causes, Step
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.trust import replaying
+
+Asked = Literal["request", "job", "chunk", "fact"]
+#: Fields that say how long something took until its fact was told.
+_DURATIONS = ("ran_ns", "took_ns", "waited_ns")
+_VALUES_MOST = 4
+#: Most facts shown with one step.
+_FACTS_MOST = 2
+
+
+@dataclass(frozen=True, slots=True)
+class Why:
+    """Result: the fact that was asked about, and its chain of causes, newest first."""
+
+    name: str
+    directory: Path
+    run: int
+    #: ``pangu.operation:712``, with its fields and the time at which it was told.
+    fact: str
+    time_s: float
+    fields: dict[str, Any]
+    #: How long that had lasted of which the fact tells the end; None if it does not say.
+    lasted_s: float | None
+    hops: tuple[Hop, ...]
+    #: The root in words, with the line of the scenario file if it is a fault.
+    root: str
+
+    @property
+    def title(self) -> str:
+        """The fact in words, with its time."""
+        return f"{fact_words(self.fact, self.fields)}, at {self.time_s:.3f} s" + (
+            f", after {self.lasted_s:.6g} s" if self.lasted_s is not None else ""
+        )
+
+    def lines(self, *, unfolded: bool = False) -> list[Line]:
+        """The chain for reading, or every step of it."""
+        return all_lines(self.hops) if unfolded else folded_lines(self.hops)
+
+    def document(self, *, unfolded: bool = False) -> dict[str, Any]:
+        """For JSON."""
+        return {
+            "schema_version": 1,
+            "scenario": self.name,
+            "directory": str(self.directory),
+            "run": self.run,
+            "fact": self.fact,
+            "time_s": self.time_s,
+            "fields": self.fields,
+            "chain": [line.document() for line in self.lines(unfolded=unfolded)],
+            "root": self.root,
+        }
+
+
+@replaying()
+def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: Listener | None = None) -> Why:
+    """Find the causes of one thing that happened in run number ``run`` of a results folder.
+
+    Raises ScenarioError for what did not happen, and EnvironmentRefusal for a run that cannot be repeated.
+    """
+    results = Results(directory)
+    one = chosen(results, run)
+    lookup = FactLookup(one.folder)
+    if asked == "fact":
+        told = lookup.fact(name)
+    elif asked == "request":
+        told = lookup.request(name)
+    else:
+        told = lookup.last_about(asked, name)
+    loaded, causes = loaded_again(results, one.overrides), Causes()
+    reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
+    done = run_once(loaded, one.number, reporter, 0, causes=causes)
+    check_repeated(results, one, done.record.digest)
+    fields = done.facts.row(*told)
+    step = causes.told[told.kind][told.row]
+    now_ns = causes.times[step]
+    began_ns = _began_ns(fields, now_ns)
+    chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
+    if told.kind == Unfinished.kind:
+        # It is told at the end of the run. What counts is what the operation was last waiting for.
+        label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
+        step = chains.last_call_of(label, fields["start_ns"])
+    steps = list(chains.back_from(step, began_ns))
+    return Why(
+        results.name,
+        results.directory,
+        run,
+        f"{told.kind}:{told.row}",
+        now_ns / SECOND,
+        fields,
+        None if began_ns is None else (now_ns - began_ns) / SECOND,
+        tuple(hops_of(steps, _facts_of(causes, done, steps, told))),
+        _root(steps[-1], results, loaded),
+    )
+
+
+def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
+    """Options of ``feitian why`` that are worth asking for one run, each with what it is about."""
+    return FactLookup(chosen(Results(directory), run).folder).examples()
+
+
+def chosen(results: Results, run: int) -> Made:
+    """A finished run by its place among all. Raises ScenarioError."""
+    runs = made(results)
+    if not runs:
+        raise EnvironmentRefusal(f"{results.directory} holds no finished run")
+    if run >= len(runs):
+        raise ScenarioError(f"there is no run {run}: {results.directory} has the runs 0 to {len(runs) - 1}")
+    return runs[run]
+
+
+def _began_ns(fields: dict[str, Any], now_ns: int) -> int | None:
+    """When that began of which a fact tells the end; None if it does not say."""
+    if "start_ns" in fields:
+        return int(fields["start_ns"])
+    return next((now_ns - int(fields[name]) for name in _DURATIONS if name in fields), None)
+
+
+def _facts_of(causes: Causes, done: Done, steps: list[Step], told: Told) -> Callable[[int], tuple[str, ...]]:
+    """The facts told in each step of a chain, in words. Those about single operations are left out: there are many."""
+    numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
+    found: dict[int, list[str]] = {}
+    for kind, told_in in causes.told.items():
+        what = causes.facts[kind]
+        if what.canonical and not what.is_root and "start_ns" not in what.field_names:
+            for row in np.flatnonzero(np.isin(np.frombuffer(told_in, dtype=np.int32), numbers)).tolist():
+                if (kind, row) != told:
+                    found.setdefault(told_in[row], []).append(fact_words(kind, done.facts.row(kind, row)))
+    return lambda step: tuple(found.get(step, ())[:_FACTS_MOST])
+
+
+def fact_words(kind: str, fields: dict[str, Any]) -> str:
+    """A fact as short text: its kind, and its first names and numbers."""
+    values = [str(value) for name, value in fields.items() if value != "" and not name.endswith("_ns")]
+    return " ".join([kind, *values[:_VALUES_MOST]])
+
+
+def _root(step: Step, results: Results, loaded: Loaded) -> str:
+    is_fault = step.label[:2] == (ROOT, FaultStarted.kind)
+    return words(step) + (_line_of(step.label[2], results, loaded) if is_fault else "")
+
+
+def _line_of(fault: str, results: Results, loaded: Loaded) -> str:
+    """The file and line of a fault: as the manifest recorded them, else in the resolved scenario."""
+    for position, one in enumerate(loaded.scenario.faults):
+        if fault in (one.name, f"f{position}-{one.kind}"):
+            for lines in (results.manifest.get("fault_lines", ()), loaded.fault_lines):
+                if position < len(lines) and lines[position]:
+                    return f" ({lines[position]})"
+    return ""

@@ -1,0 +1,34 @@
+"""Reuse of figures and report pages: a result that is rewritten without drawing keeps those of the same summary."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.results.confinement import copy, remove
+from feitian_sim.experiments.results.store import Building
+
+_DRAWN = ("figures", "report.html")
+
+
+def keep_drawings(folder: Building, summary: dict[str, Any]) -> None:
+    """Keep the figures and the page if they were drawn from this summary, including its digest; otherwise remove them.
+
+    Called before the summary is written: a sweep that is resumed has its earlier summary in the same folder.
+    """
+    for before in (folder.path, folder.final):
+        if _summary_of(before) == json.loads(json.dumps(summary)):
+            for name in _DRAWN:
+                if not (folder.path / name).exists():
+                    copy(before, folder.path, name)
+            return
+    for name in _DRAWN:
+        remove(folder.path, name)
+
+
+def _summary_of(folder: Path) -> Any:
+    try:
+        return json.loads((folder / "summary.json").read_text(encoding="utf-8"))
+    except (OSError, ValueError, RecursionError):
+        return None

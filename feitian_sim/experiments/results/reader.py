@@ -1,0 +1,219 @@
+"""Python interface to a results folder.
+
+Tables are pandas DataFrames over all runs, with ``run`` as the first column. The function that draws figures is passed
+in, because reports are in a layer above experiments.
+
+Small files are read when the folder is opened, and keep their values whatever happens to the folder. Facts are read
+when they are needed. Running the same scenario again gives the same facts; a folder that has other results by then is
+refused.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from functools import cached_property
+from io import StringIO
+from pathlib import Path
+from typing import TYPE_CHECKING, Any
+
+from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.store import locate
+from feitian_sim.experiments.results.summary import measured
+from feitian_sim.kernel import EnvironmentRefusal
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.kernel.tables import read_columns
+from feitian_sim.runtime.lint import suggestion
+
+if TYPE_CHECKING:
+    import pandas as pd
+
+BASE = "base"
+
+
+class Results:
+    """Results of a run: metrics, tables, expectations and the digest."""
+
+    def __init__(self, directory: str | Path, plots: Callable[[Path], Any] | None = None) -> None:
+        self.directory = locate(Path(directory))
+        self._plots = plots
+        self._kept = Kept(self.directory, ("manifest.json", "summary.json", "summary.csv"))
+        #: Folders of the finished runs, in order.
+        self.run_folders = tuple(
+            sorted(path.parent for path in self.directory.absolute().glob(f"runs/{BASE}/run=*/DONE"))
+        )
+
+    def __repr__(self) -> str:
+        return f"<Results {self.name} seed={self.seed} runs={self.runs} digest={self.digest[:12]} in {self.directory}>"
+
+    @cached_property
+    def manifest(self) -> dict[str, Any]:
+        """The manifest: how, from what and with which versions the results were made."""
+        return self._kept.json("manifest.json")
+
+    @cached_property
+    def document(self) -> dict[str, Any]:
+        """The summary over all runs, as in summary.json."""
+        return self._kept.json("summary.json")
+
+    @property
+    def name(self) -> str:
+        """Name of the scenario."""
+        return str(self.manifest.get("name", self.directory.name))
+
+    @property
+    def seed(self) -> int:
+        """Seed of all random draws."""
+        return int(self.manifest["seed"])
+
+    @property
+    def runs(self) -> int:
+        """Number of finished runs."""
+        return len(self.run_folders)
+
+    @property
+    def digest(self) -> str:
+        """Digest of the canonical facts, of all runs in order."""
+        return str(self.manifest.get("digest", ""))
+
+    @property
+    def digests(self) -> tuple[str, ...]:
+        """Digest of each run."""
+        return tuple(self.manifest.get("digests", ()))
+
+    @property
+    def interrupted(self) -> bool:
+        """Whether the experiment was stopped before all runs were finished."""
+        return bool(self.manifest.get("status") != "finished")
+
+    @cached_property
+    def metrics(self) -> dict[str, float]:
+        """Every metric by name: its mean over the runs. A lower bound is an ``AtLeast``."""
+        return {row["name"]: value for row in self.document.get("metrics", ()) if (value := measured(row)) is not None}
+
+    @cached_property
+    def intervals(self) -> dict[str, tuple[float, float]]:
+        """The 95 % confidence interval of the mean of each metric; empty for a single run."""
+        rows = self.document.get("metrics", ())
+        return {row["name"]: (row["interval"][0], row["interval"][1]) for row in rows if row.get("interval")}
+
+    @cached_property
+    def expectations(self) -> list[dict[str, Any]]:
+        """Each expectation with the value found and whether it held."""
+        return list(self.document.get("expectations", ()))
+
+    @property
+    def ok(self) -> bool:
+        """Whether every expectation held."""
+        return all(row["ok"] for row in self.expectations)
+
+    @cached_property
+    def summary(self) -> pd.DataFrame:
+        """The tidy table: run, metric, value, unit."""
+        import pandas as pd
+
+        return pd.read_csv(StringIO(self._kept.text("summary.csv")))
+
+    @cached_property
+    def kinds(self) -> tuple[str, ...]:
+        """Kinds of facts that any run has."""
+        self._kept.check_folder()
+        return tuple(sorted({path.stem for folder in self.run_folders for path in folder.glob("facts/*.parquet")}))
+
+    def table(self, kind: str) -> pd.DataFrame:
+        """All facts of one kind, run after run. Raises KeyError for a kind that no run has."""
+        import pandas as pd
+
+        self._kept.check_folder()
+        if kind not in self.kinds:
+            raise KeyError(f"no fact of kind {kind!r} happened{suggestion(kind, self.kinds)}")
+        frames = []
+        for folder in self.run_folders:
+            path = confined(folder, "facts", f"{kind}.parquet")
+            if path.is_file():
+                frame = pd.DataFrame(read_columns(path))
+                frame.insert(0, "run", int(folder.name.removeprefix("run=")))
+                frames.append(frame)
+        return pd.concat(frames, ignore_index=True)
+
+    def tables(self, run: int = 0) -> Tables:
+        """The facts of one run in the form that metrics use."""
+        folder = self.run_folders[run]
+        self._kept.check_folder()
+        about = _json(folder / "summary.json")
+
+        def read(kind: str) -> dict[str, Any]:
+            self._kept.check_folder()
+            path = confined(folder, "facts", f"{kind}.parquet")
+            return read_columns(path) if path.is_file() else {}
+
+        return Tables(read, duration_s=about["duration_s"], warmup_s=about["warmup_s"])
+
+    @property
+    def plot(self) -> Any:
+        """The figures of these results as matplotlib Figures: ``.plot.recovery()`` and others."""
+        if self._plots is None:
+            raise EnvironmentRefusal("figures are drawn through feitian_sim.load(directory).plot")
+        self._kept.check_folder()
+        return self._drawn
+
+    @cached_property
+    def _drawn(self) -> Any:
+        assert self._plots is not None
+        return self._plots(self.directory.absolute())
+
+
+class Kept:
+    """The small files of a results folder, as they were when it was opened. Raises EnvironmentRefusal for problems."""
+
+    def __init__(self, directory: Path, names: tuple[str, ...]) -> None:
+        self._directory = directory.absolute()
+        self._texts = {name: _text(path) for name in names if (path := self._directory / name).is_file()}
+
+    def text(self, name: str) -> str:
+        """The content of a text file."""
+        if name not in self._texts:
+            raise EnvironmentRefusal(
+                f"{self._directory} has no {name}, so the result is incomplete: run the scenario again"
+            )
+        return self._texts[name]
+
+    def json(self, name: str) -> dict[str, Any]:
+        """The content of a JSON file."""
+        return _document(self._directory / name, self.text(name))
+
+    def check_folder(self) -> None:
+        """Check that the folder still holds the results that were opened."""
+        path = self._directory / "manifest.json"
+        if not path.is_file():
+            raise EnvironmentRefusal(f"{self._directory} no longer exists: run the scenario again")
+        mine, there = (one.get("digest") for one in (self.json("manifest.json"), _json(path)))
+        if mine != there:
+            raise EnvironmentRefusal(
+                f"{self._directory} has changed since it was opened (digest {there}, not {mine}): "
+                "the same scenario was run with other code; open the folder again, or give each version of the code "
+                "its own output folder"
+            )
+
+
+def _json(path: Path) -> dict[str, Any]:
+    if not path.is_file():
+        raise EnvironmentRefusal(f"{path.parent} has no {path.name}, so the result is incomplete: run the scenario again")
+    return _document(path, _text(path))
+
+
+def _text(path: Path) -> str:
+    try:
+        return path.read_text(encoding="utf-8")
+    except (OSError, ValueError) as error:
+        raise EnvironmentRefusal(f"{path} cannot be read: {error}") from None
+
+
+def _document(path: Path, text: str) -> dict[str, Any]:
+    try:
+        document = json.loads(text)
+    except ValueError as error:
+        raise EnvironmentRefusal(f"{path} cannot be read: {error}") from None
+    if not isinstance(document, dict):
+        raise EnvironmentRefusal(f"{path} is not a JSON object: it was not written by feitian")
+    return document

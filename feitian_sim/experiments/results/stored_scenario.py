@@ -1,0 +1,61 @@
+"""The scenario in a results folder: stores its small input files, and loads it without trusting the folder."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
+
+from feitian_sim.experiments.results.confinement import make_folder, write_file
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import INPUTS, copy_name, find_data_file, is_plain_name
+from feitian_sim.scenario import Loaded, Position, Problem, ScenarioProblems, load
+from feitian_sim.scenario.load import data_dirs
+from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
+
+
+def copy_inputs(inputs: Mapping[str, Path], folder: Path) -> None:
+    """Copy ``Loaded.portable_inputs`` into a new results folder."""
+    for name, path in inputs.items():
+        target = Path(INPUTS, copy_name(name))
+        make_folder(folder, *target.parent.parts)
+        write_file(folder, target.as_posix(), path.read_bytes())
+
+
+def input_dirs(folder: Path, recorded: Sequence[Path]) -> tuple[Path, ...]:
+    """The data folders for a replay, besides the standard ones. ``recorded`` ones are used only with ``--trust``."""
+    return (folder / INPUTS, *(recorded if trust_level() is Trust.ALL else ()))
+
+
+@replaying()
+def load_stored(
+    path: Path, points: Iterable[Sequence[str]], seed: int | None, recorded: Sequence[Path], inputs: Iterable[str]
+) -> list[Loaded]:
+    """Load the scenario at ``path`` in a results folder once for the settings of each point.
+
+    ``recorded`` and ``inputs`` are the data folders and the input files that the folder says the original run had.
+    Raises ScenarioProblems with the problems of all points, including everything that needs ``--trust``.
+    """
+    folders = input_dirs(path.parent, recorded)
+    problems = list(_only_in_recorded(path, data_dirs(folders), recorded, inputs))
+    loaded = []
+    for overrides in points:
+        try:
+            loaded.append(load(path, overrides, seed, data=folders))
+        except ScenarioProblems as error:
+            problems += error.problems
+    if problems:
+        raise ScenarioProblems(problems)
+    return loaded
+
+
+def _only_in_recorded(
+    path: Path, folders: Sequence[Path], recorded: Sequence[Path], inputs: Iterable[str]
+) -> Iterator[Problem]:
+    """The input files that a replay would find only with ``--trust``. None of them is opened."""
+    for name in filter(is_plain_name, inputs):
+        try:
+            find_data_file(name, path.parent, folders)
+        except ScenarioError:
+            for file in [folder / name for folder in recorded if (folder / name).is_file()][:1]:
+                message = f"{file} is outside the results folder and the data folders: {NEEDS_TRUST}"
+                yield Problem(Position(str(path)), message)

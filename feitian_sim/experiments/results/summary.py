@@ -1,0 +1,192 @@
+"""Summary of an experiment: every metric with its interval, every expectation with its verdict.
+
+``summary.csv`` is tidy: one row per (axes, run, metric) with value and unit, which any tool reads. ``at_least`` is 1
+where the value is a lower bound, because an operation that it measures had not ended. ``summary.json`` has the values
+over all runs. An expectation holds when it holds in each run. Its found value is the mean if it holds, otherwise that
+of the worst run in which it failed, or in which it is not known whether it holds.
+"""
+
+from __future__ import annotations
+
+import csv
+import json
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.results.confinement import text_file, write_file
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
+from feitian_sim.experiments.results.statistics import Estimate, mean, over_runs
+from feitian_sim.kernel.metric import AtLeast, Metric, without_kind
+from feitian_sim.scenario.expectations import Expectation
+from feitian_sim.scenario.metrics import library
+
+CSV_COLUMNS = ("run", "metric", "value", "unit", "at_least")
+
+
+@dataclass(frozen=True, slots=True)
+class Verdict:
+    """The result of an expectation over all runs."""
+
+    text: str
+    metric: str
+    held: bool
+    found: float | None
+    unit: str
+    runs_held: int
+    #: In the other runs it is not known, because what it measures had not ended.
+    runs_failed: int
+    runs: int
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """The results of an experiment, over all its runs."""
+
+    name: str
+    seed: int
+    runs: int
+    digest: str
+    metrics: tuple[Estimate, ...]
+    verdicts: tuple[Verdict, ...]
+
+    @property
+    def held(self) -> bool:
+        """Whether every expectation held."""
+        return all(verdict.held for verdict in self.verdicts)
+
+    def document(self, definitions: Mapping[str, str], warnings: Sequence[str] = ()) -> dict[str, Any]:
+        """The content of summary.json."""
+        return {
+            "schema_version": SCHEMA_VERSION,
+            "scenario": self.name,
+            "seed": self.seed,
+            "runs": self.runs,
+            "digest": self.digest,
+            "metrics": [metric_row(estimate) | _definition(estimate, definitions) for estimate in self.metrics],
+            "expectations": [expectation_row(verdict) for verdict in self.verdicts],
+            "warnings": list(warnings),
+        }
+
+
+def judged(expectations: Sequence[Expectation], records: Sequence[RunRecord]) -> tuple[Verdict, ...]:
+    """Evaluate each expectation on every run."""
+    return tuple(_verdict(expectation, records) for expectation in expectations)
+
+
+def _verdict(expectation: Expectation, records: Sequence[RunRecord]) -> Verdict:
+    outcomes = [expectation.check(record.metrics) for record in records]
+    failed = [outcome for outcome in outcomes if outcome.failed]
+    missed = failed or [outcome for outcome in outcomes if not outcome.held]
+    values = [outcome.found for outcome in outcomes if outcome.found is not None]
+    missed.sort(key=lambda outcome: -math.inf if outcome.found is None else -abs(outcome.found - expectation.limit))
+    return Verdict(
+        expectation.text,
+        expectation.metric,
+        not missed,
+        missed[0].found if missed else mean(values),
+        expectation.unit,
+        runs_held=sum(outcome.held for outcome in outcomes),
+        runs_failed=len(failed),
+        runs=len(outcomes),
+    )
+
+
+class _ByName(dict[str, str]):
+    """Units or definitions of values by name; the same for the machines of one kind as for all."""
+
+    def get(self, name: str, default: str = "") -> str:  # type: ignore[override]
+        return super().get(without_kind(name), default)
+
+    def __missing__(self, name: str) -> str:
+        if without_kind(name) == name:
+            raise KeyError(name)
+        return self[without_kind(name)]
+
+
+def units_of(metrics: Sequence[Metric]) -> dict[str, str]:
+    """Unit of every value that the metrics may have, by name."""
+    return _ByName({name: metric.unit_of(name) for metric in metrics for name in metric.names()})
+
+
+def definitions_of(metrics: Sequence[Metric]) -> dict[str, str]:
+    """Definition of every value that the metrics may have, by name."""
+    return _ByName({name: metric.definition for metric in metrics for name in metric.names()})
+
+
+def estimates(records: Sequence[RunRecord], units: Mapping[str, str]) -> tuple[Estimate, ...]:
+    """Every metric over the runs."""
+    return tuple(over_runs([record.metrics for record in records], units))
+
+
+def metric_row(estimate: Estimate) -> dict[str, Any]:
+    """Metric as an entry of a JSON document."""
+    low_high = None if estimate.interval is None else [plain(bound) for bound in estimate.interval]
+    return {
+        "name": estimate.name,
+        "label": library().label(estimate.name),
+        "value": plain(estimate.value),
+        "at_least": isinstance(estimate.value, AtLeast),
+        "unit": estimate.unit,
+        "interval": low_high,
+        "runs": estimate.runs,
+    }
+
+
+def measured(row: Mapping[str, Any]) -> float | None:
+    """The value in a row of such a document, as an ``AtLeast`` where it is a lower bound."""
+    value: float | None = row["value"]
+    return value if value is None or not row["at_least"] else AtLeast(value)
+
+
+def expectation_row(verdict: Verdict) -> dict[str, Any]:
+    """Expectation as an entry of a JSON document."""
+    return {
+        "text": verdict.text,
+        "metric": verdict.metric,
+        "ok": verdict.held,
+        "value": None if verdict.found is None else plain(verdict.found),
+        "at_least": isinstance(verdict.found, AtLeast),
+        "unit": verdict.unit,
+        "runs_held": verdict.runs_held,
+        "runs_failed": verdict.runs_failed,
+        "runs": verdict.runs,
+    }
+
+
+def _definition(estimate: Estimate, definitions: Mapping[str, str]) -> dict[str, str]:
+    return {"definition": definitions.get(estimate.name, "")}
+
+
+def plain(value: float) -> float | int | None:
+    """A number for JSON: whole numbers without a point, infinite and undefined ones as null."""
+    if not math.isfinite(value):
+        return None
+    # Not as an AtLeast, which JSON would write by its Python representation.
+    return int(value) if value == int(value) and abs(value) < 2**53 else float(value)
+
+
+def write_csv(
+    path: Path,
+    records: Sequence[RunRecord],
+    units: Mapping[str, str],
+    axes: Sequence[str] = (),
+    values: Sequence[Sequence[str]] = (),
+) -> None:
+    """The tidy table: one row per run and metric; for a sweep with its axes, and each record's ``values`` on them."""
+    with text_file(path.parent, path.name) as file:
+        writer = csv.writer(file, lineterminator="\n")
+        writer.writerow((*axes, *CSV_COLUMNS))
+        for number, record in enumerate(records):
+            point = values[number] if values else ()
+            for name, value in record.metrics.items():
+                writer.writerow(
+                    (*point, record.run, name, plain(value), units.get(name, ""), int(isinstance(value, AtLeast)))
+                )
+
+
+def write_json(path: Path, document: Mapping[str, Any]) -> None:
+    """Write a JSON document that people can read."""
+    write_file(path.parent, path.name, json.dumps(document, indent=2, ensure_ascii=False, allow_nan=False) + "\n")

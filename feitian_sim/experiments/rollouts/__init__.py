@@ -1,0 +1,1 @@
+"""Rollouts that the `dayu` commands steer."""

@@ -1,0 +1,362 @@
+"""Rollouts that an operator steers: ``feitian dayu apply``, ``status``, ``rollback`` and ``serve``.
+
+A run ends at the first gate for which the scenario has no answer. The rollout folder keeps the scenario as it was given,
+the answers so far, and what the operator has ordered since. With one more answer the run is repeated from its beginning
+and goes on to the next gate. So a rollout can be left and taken up again, and its last run has the same digest as one
+that knew all answers.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Annotated, Any, Literal, Self
+
+from pydantic import BaseModel, ConfigDict, StringConstraints, ValidationError, model_validator
+
+from feitian_sim.dayu.config import Answer, DayuConfig
+from feitian_sim.dayu.plan import Batch
+from feitian_sim.experiments.results.confinement import check_tree, child, remove, write_file
+from feitian_sim.experiments.results.lock import FolderLock
+from feitian_sim.experiments.results.reader import Results
+from feitian_sim.experiments.results.store import probe, refusing
+from feitian_sim.experiments.rollouts.rollout_history import (
+    OpenGate,
+    RolloutHistory,
+    gates_judged,
+    open_gate,
+    rollouts_of,
+)
+from feitian_sim.experiments.runs.progress import Listener
+from feitian_sim.experiments.runs.run import Experiment, Options, Render, run_loaded
+from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel.units import duration_past, format_duration
+from feitian_sim.runtime.lint import dotted
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.resolved import resolved_data
+from feitian_sim.scenario.rollouts import planned
+
+_KEPT = "rollout.json"
+#: A setting that :func:`_with_order` writes. The folder may be foreign, and any other key could name code or files.
+_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.orders\[[0-9]+\]|duration|sample_every)=")]
+
+
+class Kept(BaseModel):
+    """Content of a rollout folder."""
+
+    model_config = ConfigDict(extra="forbid", frozen=True)
+
+    schema_version: Literal[1] = 1
+    #: The scenario as it was given, and its hash.
+    scenario: dict[str, Any]
+    config_hash: str
+    #: Whether the operator is asked at each gate.
+    ask: bool
+    answers: tuple[Answer, ...] = ()
+    #: The operator's orders after the end of the run, as settings of the scenario.
+    orders: tuple[_Order, ...] = ()
+    rollouts: tuple[RolloutHistory, ...] = ()
+    gate: OpenGate | None = None
+    #: The folder of its results in this one, and the digest.
+    results: str = ""
+    digest: str = ""
+
+    @model_validator(mode="after")
+    def _check_consistent(self) -> Self:
+        if not isinstance(self.scenario.get("name"), str):
+            raise ValueError("its scenario has no name")
+        DayuConfig.model_validate(self.scenario.get("dayu"))
+        if self.gate is not None and not self.rollouts:
+            raise ValueError("it has an open gate, but no rollout")
+        return self
+
+    @property
+    def is_steered(self) -> bool:
+        """Whether it has anything that another run would not give again."""
+        return bool(self.answers or self.orders or self.gate)
+
+    @property
+    def is_paused(self) -> bool:
+        """Whether the run ended while a rollout was paused."""
+        return any(one.outcome == "paused" for one in self.rollouts)
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """Source and destination of a rollout: the scenario's file, settings, folder of traces, folder of results."""
+
+    file: Path
+    overrides: tuple[str, ...] = ()
+    data: Path | None = None
+    output: Path = Path("results")
+
+    def load(self, more: Sequence[str] = (), runs: int | None = None) -> Loaded:
+        """Read the scenario. Raises ScenarioError if it is wrong, or has nothing to roll out."""
+        loaded = load(self.file, (*self.overrides, *more), runs=runs, data=[self.data] if self.data else [])
+        config = loaded.scenario.dayu
+        if config is None or not (config.orders or config.bare):
+            raise ScenarioError(f"{self.file}: there is nothing to roll out: add dayu.orders")
+        return loaded
+
+
+@dataclass(frozen=True, slots=True)
+class Steered:
+    """A rollout as it is now. ``experiment``: the run that has just ended, if there was one."""
+
+    folder: Path
+    kept: Kept
+    experiment: Experiment | None = None
+    #: Answers for which there was no gate.
+    unused: int = 0
+
+
+def kept_at(source: Source) -> Steered:
+    """Rollout of a scenario as its folder has it; ``source.file`` may also be the rollout folder. Simulates nothing."""
+    if source.file.is_dir():
+        return Steered(source.file, _read(check_tree(source.file)))
+    loaded = source.load()
+    folder = _folder(source, loaded)
+    kept = _read(folder)
+    _check_same(folder, kept, loaded)
+    return Steered(folder, kept)
+
+
+def apply(
+    source: Source,
+    answers: Sequence[Answer],
+    render: Render | None,
+    listener: Listener | None,
+    *,
+    ask: bool,
+    seen: str | None = None,
+) -> Steered:
+    """Run the scenario with its rollouts, with ``ask`` to the first gate without an answer.
+
+    ``answers`` are added to those that the folder has. Nothing is simulated if a gate is open and there is none.
+    ``seen``: the digest of the run to which they answer. They are refused if the rollout has moved on since.
+    """
+    loaded = source.load()
+    folder = _folder(source, loaded)
+    with _locked(folder):
+        kept = _read(folder) if (folder / _KEPT).exists() else None
+        if seen is not None and (kept is None or kept.digest != seen):
+            raise EnvironmentRefusal(f"{folder} has changed since you saw it, and your answer was not used: look again")
+        if kept is None or not (kept.is_steered or (kept.is_paused and answers)):
+            kept = _begun(loaded, ask)
+        elif kept.gate is None and answers:
+            _check_same(folder, kept, loaded)
+            kept, answers = _with_order(source, kept, answers[0]), answers[1:]
+        else:
+            _check_same(folder, kept, loaded)
+            if kept.gate is not None and not ask:
+                raise EnvironmentRefusal(f"a gate is open: go on with --step, or remove {folder} to begin anew")
+            if kept.gate is not None and not answers:
+                return Steered(folder, kept)
+        return _run(source, folder, _with_answers(kept, answers), render, listener)
+
+
+def taken_up(source: Source, render: Render | None, listener: Listener | None) -> Steered:
+    """Rollout as the operator has left it; a new one is run to its first gate."""
+    folder = _folder(source, source.load())
+    if (folder / _KEPT).exists() and ((kept := _read(folder)).is_steered or kept.is_paused):
+        return kept_at(source)
+    return apply(source, (), render, listener, ask=True)
+
+
+def offered_answers(kept: Kept) -> dict[Answer, str]:
+    """The answers that make sense now, each with the reason for which it would be refused, or an empty text."""
+    last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
+    if last is None:
+        return {}
+    back = _no_way_back(kept, last)
+    if kept.gate is not None:
+        return {"go": "", "pause": "", "rollback": back, "stop": ""}
+    if last.outcome == "paused":
+        return {"go": "", "rollback": back, "stop": ""}
+    is_reversible = last.outcome == "under way" or (last.outcome == "done" and bool(last.versions))
+    return {"rollback": back} if is_reversible and kept.is_steered else {}
+
+
+def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
+    """The planned batches of the last rollout; none if there was none."""
+    scenario = source.load(kept.orders).scenario
+    assert scenario.dayu is not None, "the scenario has rollouts"
+    if not kept.rollouts:
+        return ()
+    last = kept.rollouts[-1]
+    before = [one for one in planned(scenario, scenario.dayu).rollouts if one.at_ns <= last.began_s * SECOND]
+    alike = [one for one in before if not last.versions or dict(one.versions) == last.versions]
+    return alike[-1].batches if alike else ()
+
+
+def roll_back(source: Source, render: Render | None, listener: Listener | None) -> Steered:
+    """Answer the open gate with a rollback, or order one after the end of the run."""
+    folder, kept = (found := kept_at(source)).folder, found.kept
+    if source.file.is_dir():
+        raise EnvironmentRefusal(f"{source.file} is a folder: name the scenario's file, which is run again")
+    with _locked(folder):
+        if kept.gate is not None:
+            kept = _with_answers(kept, ["rollback"])
+        else:
+            kept = _with_order(source, kept, "rollback")
+        return _run(source, folder, kept, render, listener)
+
+
+def _folder(source: Source, loaded: Loaded) -> Path:
+    return check_tree(child(source.output, f"{loaded.scenario.name}.rollout"))
+
+
+def _begun(loaded: Loaded, ask: bool) -> Kept:
+    """A rollout of which nothing is known yet."""
+    config = loaded.scenario.dayu
+    assert config is not None, "there is something to roll out"
+    asks = ask or config.ask
+    return Kept(
+        scenario=resolved_data(loaded.scenario),
+        config_hash=loaded.config_hash,
+        ask=asks,
+        answers=config.answers if asks else (),
+    )
+
+
+def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listener: Listener | None) -> Steered:
+    """Repeat the run with everything that the operator has said, and keep where it ends."""
+    said = [*kept.orders]
+    if kept.ask:
+        said += ["dayu.ask=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
+    loaded = source.load(said, runs=1 if kept.ask else None)
+
+    def draw(results: Path) -> list[Path]:
+        is_open = open_gate(Results(results).tables()) is not None
+        return [] if render is None or is_open else render(results)
+
+    done = run_loaded(loaded, Options(output=folder, render=None if render is None else draw), listener)
+    tables = Results(done.directory).tables()
+    used = gates_judged(tables) if kept.ask else 0
+    now = kept.model_copy(
+        update={
+            "answers": kept.answers[:used],
+            "rollouts": rollouts_of(tables),
+            "gate": open_gate(tables),
+            "results": done.directory.name,
+            "digest": done.summary.digest,
+        }
+    )
+    _write(folder, now)
+    if kept.gate is not None and kept.results != now.results:
+        # The results up to the gate that was open are in the new ones.
+        remove(folder, kept.results)
+    return Steered(folder, now, done, len(kept.answers) - len(now.answers))
+
+
+# What the operator says
+
+
+def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
+    """Add answers. Raises EnvironmentRefusal for a rollback of a version that has no way back."""
+    if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_way_back(kept, kept.rollouts[-1])):
+        raise EnvironmentRefusal(f"{reason}: answer go, pause or stop")
+    return kept.model_copy(update={"answers": (*kept.answers, *answers)})
+
+
+def _no_way_back(kept: Kept, rollout: RolloutHistory) -> str:
+    """Why a rollout cannot be rolled back; empty if it can."""
+    releases = DayuConfig.model_validate(kept.scenario["dayu"]).releases
+    lasting = (one for one in releases if not one.way_back and rollout.versions.get(one.module) == one.version)
+    return next((f"{one.module} {one.version} has no way back" for one in lasting), "")
+
+
+def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
+    """Add an order at the end of the run, which then goes on for as long as the order should take."""
+    last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
+    loaded = source.load(kept.orders)
+    scenario = loaded.scenario
+    config = scenario.dayu
+    assert config is not None, "the scenario has rollouts"
+    order = f"at: {format_duration(scenario.duration)}"
+    if last is not None and (last.outcome == "paused" or (last.outcome == "under way" and answer != "go")):
+        order = f"kind: {'resume' if answer == 'go' else answer}, {order}"
+    elif last is not None and last.outcome == "done" and last.versions and answer == "rollback":
+        before = dict.fromkeys(last.versions, config.version)
+        for one in kept.rollouts[: kept.rollouts.index(last)]:
+            if one.outcome == "done":
+                before |= {module: version for module, version in one.versions.items() if module in before}
+        versions = ", ".join(f"{module}: '{version}'" for module, version in before.items())
+        order = f"kind: upgrade, {order}, versions: {{{versions}}}"
+    else:
+        state = "there was no rollout" if last is None else f"the last rollout is {last.outcome}"
+        raise EnvironmentRefusal(
+            f"no gate is open, and {state}: there is nothing to answer with {answer}; "
+            f"remove {_folder(source, loaded)} to begin anew"
+        )
+    longest_ns = max([one.least_ns for one in planned(scenario, config).rollouts])
+    took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.began_s) * SECOND)
+    orders = (
+        f"dayu.orders[{len(config.orders)}]={{{order}}}",
+        f"duration={duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",
+        # As before, so that the run is the same up to here.
+        f"sample_every={format_duration(scenario.sampling_ns)}",
+    )
+    return kept.model_copy(update={"orders": (*kept.orders, *orders)})
+
+
+# The folder
+
+
+@contextmanager
+def _locked(folder: Path) -> Iterator[None]:
+    with refusing(folder):
+        probe(folder)
+        lock = FolderLock(folder / ".lock")
+        lock.acquire(folder)
+    try:
+        yield
+    finally:
+        lock.release()
+
+
+def _read(folder: Path) -> Kept:
+    path = child(folder, _KEPT)
+    try:
+        kept = Kept.model_validate_json(path.read_bytes())
+        child(folder, kept.results)
+        return kept
+    except EnvironmentRefusal as error:
+        raise EnvironmentRefusal(f"{path}: results: {error}") from None
+    except FileNotFoundError:
+        raise EnvironmentRefusal(f"{folder} has no rollout: begin one with feitian dayu apply FILE") from None
+    except (OSError, ValidationError) as error:
+        reason = f"{error.errors()[0]['msg']}" if isinstance(error, ValidationError) else str(error)
+        raise EnvironmentRefusal(f"{path} is damaged: {reason}; remove {folder} to begin anew") from None
+
+
+def _write(folder: Path, kept: Kept) -> None:
+    with refusing(folder):
+        write_file(folder, _KEPT, kept.model_dump_json(indent=2) + "\n")
+
+
+def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:
+    """Raise EnvironmentRefusal if the folder is of another scenario."""
+    if kept.config_hash == loaded.config_hash:
+        return
+    now = resolved_data(loaded.scenario)
+    found = list(_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
+    raise EnvironmentRefusal(
+        f"{folder} is of another scenario than {loaded.path}: {'; '.join(found)}. Give that scenario again, remove the "
+        "folder to begin anew, or choose another with -o DIR"
+    )
+
+
+def _differences(then: Any, now: Any, path: tuple[str | int, ...]) -> Iterator[str]:
+    if isinstance(then, dict) and isinstance(now, dict):
+        for key in dict.fromkeys((*then, *now)):
+            yield from _differences(then.get(key), now.get(key), (*path, key))
+    elif then != now:
+        yield f"{dotted(path)} was {_shown(then)} and is {_shown(now)}"
+
+
+def _shown(value: Any) -> str:
+    text = "absent" if value is None else str(value)
+    return text if len(text) <= 60 else f"{text[:60]}..."

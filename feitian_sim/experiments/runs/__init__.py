@@ -1,0 +1,1 @@
+"""Single runs, and the executors that run many."""

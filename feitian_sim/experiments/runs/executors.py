@@ -1,0 +1,242 @@
+"""Executors of a study's tasks: this process, local processes, or Dask workers. All give the same result files.
+
+Locally each job has a process of its own under ``concurrent.futures``. So when a process is killed, its run is known,
+and only that run is started again. A run whose process is killed twice is given up. Dask's workers, on this machine or
+any other that sees the results folder, are used through the same Executor interface.
+"""
+
+from __future__ import annotations
+
+import multiprocessing
+import os
+import signal
+import sys
+import threading
+from collections import Counter, deque
+from collections.abc import Iterator, Mapping
+from concurrent.futures import FIRST_COMPLETED, Executor, Future, ProcessPoolExecutor, wait
+from concurrent.futures.process import BrokenProcessPool
+from multiprocessing import forkserver
+from multiprocessing.connection import wait as wait_for
+from multiprocessing.context import ForkServerContext, ForkServerProcess
+from multiprocessing.process import BaseProcess
+from types import ModuleType
+from typing import Any, Protocol
+
+from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.experiments.runs.same_code import inherited, source_hash
+from feitian_sim.experiments.runs.task import Outcome, Task, other_code, tried, tried_by
+from feitian_sim.kernel import EnvironmentRefusal
+
+Tasks = Mapping[int, Task]
+#: A run is given up after so many of its processes were killed.
+_DEATHS = 2
+_LOOK_EVERY_S = 0.5
+_DASK_TIMEOUT_S = 10
+
+
+class Engine(Protocol):
+    """Executes tasks, in any order."""
+
+    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+        """Yields the number and outcome of each task as it finishes."""
+
+
+class HereEngine:
+    """Executes tasks in this process, one after the other."""
+
+    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+        """See :class:`Engine`."""
+        for number, task in tasks.items():
+            raise_if_requested()
+            yield number, tried(task)
+
+
+class LocalEngine:
+    """Executes tasks in ``jobs`` processes on this machine."""
+
+    def __init__(self, jobs: int) -> None:
+        self._jobs = jobs
+
+    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+        """See :class:`Engine`; a task whose process dies is started again in another."""
+        waiting = deque(tasks)
+        deaths: Counter[int] = Counter()
+        pools = [one_process() for _ in range(min(self._jobs, len(waiting)))]
+        running: dict[Future[Outcome], tuple[int, int]] = {}
+
+        def begin(slot: int) -> None:
+            if waiting:
+                number = waiting.popleft()
+                running[pools[slot].submit(tried, tasks[number])] = (slot, number)
+
+        try:
+            for slot in range(len(pools)):
+                begin(slot)
+            while running:
+                done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
+                raise_if_requested()
+                for future in sorted(done, key=lambda one: running[one]):
+                    slot, number = running.pop(future)
+                    try:
+                        outcome: Outcome | None = _result(future)
+                    except BrokenProcessPool:
+                        _kill(pools[slot])
+                        pools[slot] = one_process()
+                        outcome = _after_death(number, deaths, waiting)
+                    begin(slot)
+                    if outcome is not None:
+                        yield number, outcome
+        finally:
+            for pool in pools:
+                _kill(pool)
+
+
+class DaskEngine:
+    """Executes tasks on Dask workers: those at ``address``, or ``jobs`` new ones on this machine."""
+
+    def __init__(self, address: str | None, jobs: int) -> None:
+        self._address = address
+        self._jobs = jobs
+
+    def outcomes(self, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+        """See :class:`Engine`. Raises EnvironmentRefusal without Dask, or when no scheduler answers at the address."""
+        try:
+            import dask
+            import distributed
+        except ImportError:
+            raise EnvironmentRefusal("--engine dask needs Dask: pip install 'feitian-sim[dask]'") from None
+        # As locally, a run is given up when its second worker dies.
+        with dask.config.set({"distributed.scheduler.allowed-failures": _DEATHS - 1}):
+            client = self._client(distributed)
+            try:
+                yield from self._through(client.get_executor(pure=False), tasks)
+            finally:
+                client.close()
+                if client.cluster is not None:
+                    client.cluster.close()
+
+    def _client(self, distributed: Any) -> Any:
+        if self._address is None:
+            cluster = distributed.LocalCluster(
+                n_workers=self._jobs, threads_per_worker=1, dashboard_address=None, silence_logs=50
+            )
+            return distributed.Client(cluster)
+        try:
+            return distributed.Client(self._address, timeout=_DASK_TIMEOUT_S)
+        except (OSError, ValueError) as error:
+            raise EnvironmentRefusal(
+                f"no Dask scheduler answers at {self._address} ({error}): start one with `dask scheduler`, or leave the "
+                "address out for workers on this machine"
+            ) from None
+
+    def _through(self, executor: Executor, tasks: Tasks) -> Iterator[tuple[int, Outcome]]:
+        code = source_hash()
+        running = {executor.submit(tried_by, code, task): number for number, task in tasks.items()}
+        try:
+            while running:
+                done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
+                raise_if_requested()
+                for future in sorted(done, key=lambda one: running[one]):
+                    number = running.pop(future)
+                    yield number, _seen_here(tasks[number], _of_same_code(future))
+        finally:
+            for future in running:
+                future.cancel()
+
+
+def engine_of(name: str, jobs: int, address: str | None = None) -> Engine:
+    """The engine with the name used by the command."""
+    if name == "dask":
+        return DaskEngine(address, jobs)
+    return HereEngine() if jobs == 1 else LocalEngine(jobs)
+
+
+class _Worker(ForkServerProcess):
+    """A process that does not import the program of its parent.
+
+    Tasks name users' own classes by their file, and hold nothing of that program. A user's script without
+    ``if __name__ == "__main__"`` would otherwise run again in each worker, and begin the same study there.
+    """
+
+    @staticmethod
+    def _Popen(process_obj: BaseProcess) -> Any:
+        program = sys.modules["__main__"]
+        sys.modules["__main__"] = ModuleType("__main__")
+        try:
+            return ForkServerProcess._Popen(process_obj)
+        finally:
+            sys.modules["__main__"] = program
+
+
+class _Context(ForkServerContext):
+    """Forks workers from a server without threads: a direct fork of this process, which has threads, might deadlock."""
+
+    Process = _Worker
+
+
+def one_process() -> ProcessPoolExecutor:
+    """A pool with one process, which ends when this process ends."""
+    context = _Context()
+    context.set_forkserver_preload(["feitian_sim.experiments.runs.task", "feitian_sim.scenario.platform.wiring"])
+    with inherited():
+        forkserver.ensure_running()
+    return ProcessPoolExecutor(max_workers=1, mp_context=context, initializer=_begin_worker)
+
+
+def _begin_worker() -> None:
+    """Ignore Ctrl-C, which the parent handles, and end when the parent ends."""
+    signal.signal(signal.SIGINT, signal.SIG_IGN)
+    parent = multiprocessing.parent_process()
+    if parent is not None:
+        threading.Thread(target=_end_with, args=(parent.sentinel,), daemon=True).start()
+
+
+def _end_with(sentinel: int) -> None:
+    wait_for([sentinel])
+    os._exit(1)
+
+
+def _kill(pool: ProcessPoolExecutor) -> None:
+    """Kill the process of a pool at once."""
+    processes = list((getattr(pool, "_processes", None) or {}).values())
+    pool.shutdown(wait=False, cancel_futures=True)
+    for process in processes:
+        process.kill()
+
+
+def _after_death(number: int, deaths: Counter[int], waiting: deque[int]) -> Outcome | None:
+    """Queue a run again whose process was killed; after the second time, return the reason to give up."""
+    deaths[number] += 1
+    if deaths[number] < _DEATHS:
+        waiting.appendleft(number)
+        return None
+    return f"its process was killed {_DEATHS} times: out of memory? See `feitian estimate`"
+
+
+def _result(future: Future[Outcome]) -> Outcome:
+    try:
+        return future.result()
+    except BrokenProcessPool:
+        raise
+    except Exception as error:
+        return f"{type(error).__name__}: {error}"
+
+
+def _of_same_code(future: Future[Outcome]) -> Outcome:
+    """The outcome. Raises EnvironmentRefusal when the worker has another version of this package, or none."""
+    try:
+        return future.result()
+    except EnvironmentRefusal:
+        raise
+    except (ImportError, AttributeError) as error:
+        # Tasks catch their own errors, so this one means that the worker could not even read the task.
+        raise EnvironmentRefusal(other_code(f"{type(error).__name__}: {error}")) from None
+    except Exception as error:
+        return f"{type(error).__name__}: {error}"
+
+
+def _seen_here(task: Task, outcome: Outcome) -> Outcome:
+    if isinstance(outcome, str) or (task.run_folder / "DONE").is_file():
+        return outcome
+    return f"{task.run_folder} was written by the worker but is not visible here: choose a shared folder with -o DIR"

@@ -1,0 +1,263 @@
+"""``feitian run``: runs one scenario in this process and writes one results folder. Runs are substreams of one seed.
+
+Each finished run is written at once, its ``DONE`` file last. When all runs are finished, the summary, the figures and
+the manifest follow, and the complete folder moves into place. An interruption keeps the finished runs in a separate
+folder, marked as interrupted.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from time import monotonic
+
+from feitian_sim.experiments.answer.answer import Answer, answer_of
+from feitian_sim.experiments.estimate.pieces import pieces_of
+from feitian_sim.experiments.results import summary as summaries
+from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
+from feitian_sim.experiments.results.drawings import keep_drawings
+from feitian_sim.experiments.results.event_files import recorder_for
+from feitian_sim.experiments.results.manifest import Began, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.reader import BASE
+from feitian_sim.experiments.results.store import Building, building, refusing
+from feitian_sim.experiments.results.stored_scenario import copy_inputs
+from feitian_sim.experiments.results.summary import Summary, write_json
+from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
+from feitian_sim.experiments.runs.run_folder import run_folder, stored_tables, write_run
+from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.kernel import SECOND
+from feitian_sim.runtime.subsystem import Subsystem
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.plugins import imported_beside
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+TWIN = "twin"
+#: Draws the figures of a results folder into it; returns the files written. Passed in from the layer above.
+Render = Callable[[Path], list[Path]]
+
+
+@dataclass(frozen=True, slots=True)
+class Options:
+    """Options of a run in addition to the scenario; None keeps the scenario's own value."""
+
+    overrides: tuple[str, ...] = ()
+    seed: int | None = None
+    runs: int | None = None
+    output: Path = Path("results")
+    data: Path | None = None
+    twin: bool | None = None
+    render: Render | None = None
+    #: Called with the results before the figures are drawn.
+    on_results: Callable[[Experiment], None] | None = None
+    #: What is stored of the events of each run: nothing, ``checkpoints``, or ``lines``, too.
+    events: str = ""
+    #: The table by which the scenario is read and its platform is built.
+    subsystems: tuple[Subsystem, ...] = SUBSYSTEMS
+
+
+@dataclass(frozen=True, slots=True)
+class Experiment:
+    """A finished experiment: its results and their folder."""
+
+    summary: Summary
+    records: tuple[RunRecord, ...]
+    directory: Path
+    figures: tuple[Path, ...]
+    warnings: tuple[str, ...]
+    duration_s: float
+    wall_seconds: float
+    answer: Answer = field(default_factory=Answer)
+    #: The answers of the first run's queries as CSV text, by the file that holds each.
+    query_answers: Mapping[Path, str] = field(default_factory=dict)
+    #: The axes under ``sweep``, which a single experiment does not vary.
+    ignored_axes: tuple[str, ...] = ()
+
+    @property
+    def events(self) -> int:
+        """Events of all runs."""
+        return sum(record.events for record in self.records)
+
+
+def run(path: str | Path, options: Options | None = None, listener: Listener | None = None) -> Experiment:
+    """Load the scenario at ``path``, run it and store the results.
+
+    Raises ScenarioError for mistakes in the scenario, EnvironmentRefusal for problems such as a folder that cannot be
+    written.
+    """
+    options = options or Options()
+    given = [options.data] if options.data else []
+    loaded = load(path, options.overrides, options.seed, options.runs, given, options.subsystems)
+    return run_loaded(loaded, options, listener)
+
+
+def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = None) -> Experiment:
+    """Run a scenario that is loaded already."""
+    wall_s, began = monotonic(), Began.now()
+    loaded = replace(loaded, inputs_then=loaded.inputs)
+    if options.twin is not None:
+        loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"twin": options.twin}))
+    with building(options.output, loaded.result_name) as folder:
+        records: list[RunRecord] = []
+        try:
+            _simulate(loaded, options, folder, records, listener)
+            done = _experiment(loaded, folder, records, monotonic() - wall_s)
+            return _complete(loaded, options, folder, done, began)
+        except KeyboardInterrupt as error:
+            _keep(loaded, folder, records, began, error)
+            raise
+
+
+def _experiment(loaded: Loaded, folder: Building, records: list[RunRecord], wall_seconds: float) -> Experiment:
+    answers = sorted(run_folder(folder.path / "runs" / BASE, 0).glob("answers/*.csv"))
+    return Experiment(
+        summary=_summary(loaded, records),
+        records=tuple(records),
+        directory=folder.final,
+        figures=(),
+        warnings=_warnings(loaded, records),
+        duration_s=loaded.scenario.duration / SECOND,
+        wall_seconds=wall_seconds,
+        query_answers={_final(folder, path): path.read_text(encoding="utf-8") for path in answers},
+        ignored_axes=tuple(loaded.scenario.sweep),
+    )
+
+
+def _final(folder: Building, path: Path) -> Path:
+    return folder.final / path.relative_to(folder.path)
+
+
+def _simulate(
+    loaded: Loaded, options: Options, folder: Building, records: list[RunRecord], listener: Listener | None
+) -> None:
+    scenario = loaded.scenario
+    runs = scenario.runs + (1 if scenario.twin else 0)
+    reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, pieces_of(loaded) if listener else ())
+    with refusing(folder.final):
+        write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
+        copy_own_classes(loaded.policies, folder.path)
+        copy_inputs(loaded.portable_inputs, folder.path)
+    for number in range(scenario.runs):
+        done = run_once(loaded, number, reporter, None, recorder_for(options.events))
+        with refusing(folder.final):
+            write_run(folder.path / "runs" / BASE, number, done)
+        records.append(done.record)
+    if scenario.twin:
+        faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
+        done = run_once(faultless, 0, reporter, scenario.runs)
+        with refusing(folder.final):
+            write_run(folder.path / "runs" / TWIN, 0, done)
+
+
+def copy_own_classes(parts: Iterable[OwnPart], folder: Path) -> None:
+    """Copy the user's classes and their imports beside the resolved scenario, so that the folder can run alone."""
+    for part in parts:
+        relative = Path(part.reference.rpartition(":")[0])
+        if not relative.is_absolute() and ".." not in relative.parts:
+            for file in (part.file, *imported_beside(part.file)):
+                target = relative.parent / file.relative_to(part.file.parent)
+                make_folder(folder, *target.parent.parts)
+                write_file(folder, target.as_posix(), file.read_bytes())
+
+
+def _complete(loaded: Loaded, options: Options, folder: Building, done: Experiment, began: Began) -> Experiment:
+    """Write the results over all runs; then the folder moves into place."""
+    metrics, records = tuple(loaded.metrics), list(done.records)
+    errors: list[Exception] = []
+    with refusing(folder.final):
+        with _deferred(errors):
+            first = run_folder(folder.path / "runs" / BASE, 0)
+            tables = stored_tables(first, done.duration_s, records[0].warmup_s)
+            values = {estimate.name: estimate.value for estimate in done.summary.metrics}
+            done = replace(done, answer=answer_of(loaded, first, tables, values))
+        summaries.write_csv(folder.path / "summary.csv", records, summaries.units_of(metrics))
+        summary = done.summary.document(summaries.definitions_of(metrics), done.warnings)
+        summary["answer"] = done.answer.document()
+        if options.render is None:
+            keep_drawings(folder, summary)
+        write_json(folder.path / "summary.json", summary)
+        # Written twice: the figures are drawn from a complete folder, and the second manifest lists them, too.
+        _write_manifest(loaded, folder, records, began, "finished")
+        with _deferred(errors):
+            if options.on_results is not None:
+                options.on_results(done)
+        with _deferred(errors):
+            if options.render is not None:
+                done = replace(done, figures=tuple(_final(folder, path) for path in options.render(folder.path)))
+        _write_manifest(loaded, folder, records, began, "finished")
+    folder.commit()
+    if errors:
+        errors[0].add_note(f"the results in {folder.final} are complete; only the figures or the summary are missing")
+        raise errors[0]
+    return done
+
+
+@contextmanager
+def _deferred(errors: list[Exception]) -> Iterator[None]:
+    """Collect an error in presenting the results, such as a closed pipe, so that it does not cost the results."""
+    try:
+        yield
+    except Exception as error:
+        if isinstance(error, OSError) and not isinstance(error, BrokenPipeError):
+            raise
+        errors.append(error)
+
+
+def _keep(loaded: Loaded, folder: Building, records: list[RunRecord], began: Began, error: KeyboardInterrupt) -> None:
+    """Keep the finished runs of an interrupted experiment in a folder that cannot be taken for a complete result."""
+    if folder.placed is not None:
+        return
+    if not records:
+        error.add_note("no run was finished, nothing was kept")
+        return
+    finished = {f"run={record.run:04}" for record in records}
+    with refusing(folder.final):
+        for name in ("figures", "summary.csv", "summary.json", "report.html", "manifest.json", f"runs/{TWIN}"):
+            remove(folder.path, name)
+        for path in sorted((folder.path / "runs" / BASE).iterdir()):
+            if path.name not in finished:
+                remove(folder.path, f"runs/{BASE}/{path.name}")
+        _write_manifest(loaded, folder, records, began, "interrupted")
+        kept = folder.keep_interrupted()
+    error.add_note(f"{len(records)} of {loaded.scenario.runs} runs were finished and are kept in {kept}")
+
+
+def _write_manifest(loaded: Loaded, folder: Building, records: list[RunRecord], began: Began, status: str) -> None:
+    scenario = loaded.scenario
+    about = {
+        "name": scenario.name,
+        "config_hash": loaded.config_hash,
+        "inputs": dict(loaded.inputs),
+        "scenario_file": str(loaded.path),
+        "fault_lines": list(loaded.fault_lines),
+        "base_dir": str(loaded.base_dir.absolute()),
+        "data_dirs": [str(path.absolute()) for path in loaded.data_dirs if path.is_dir()],
+        "seed": scenario.seed,
+        "runs": scenario.runs,
+        "sim_duration_s": scenario.duration / SECOND,
+        "calibrated": list(scenario.calibrated),
+        "warnings": _warnings(loaded, records),
+    }
+    written = document(status=status, began=began, records=records, **about)
+    written["files"] = file_hashes(folder.path)
+    write_json(folder.path / "manifest.json", written)
+
+
+def _warnings(loaded: Loaded, records: list[RunRecord]) -> tuple[str, ...]:
+    """Warnings about the scenario before it ran, and about its runs."""
+    before = tuple(str(problem) for problem in loaded.warnings)
+    of_runs = [(f"run {record.run}: " if len(records) > 1 else "", record.warnings) for record in records]
+    return before + tuple(f"{which}{words}" for which, found in of_runs for words in found)
+
+
+def _summary(loaded: Loaded, records: list[RunRecord]) -> Summary:
+    return Summary(
+        name=loaded.scenario.name,
+        seed=loaded.scenario.seed,
+        runs=loaded.scenario.runs,
+        digest=total_digest([record.digest for record in records]),
+        metrics=summaries.estimates(records, summaries.units_of(tuple(loaded.metrics))),
+        verdicts=summaries.judged(loaded.expectations, records),
+    )

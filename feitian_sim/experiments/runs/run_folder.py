@@ -1,0 +1,124 @@
+"""Folder of one run: its facts, its metrics, the answers of its queries, and the file ``DONE``, which is written last.
+
+The folder is written under a temporary name and then renamed. So if two processes carry out the same run (one was taken
+for dead), the result of the first to finish is kept, and a killed run never leaves a partial folder.
+"""
+
+from __future__ import annotations
+
+import json
+import math
+import os
+from itertools import count
+from pathlib import Path
+
+from feitian_sim.experiments.results.confinement import confined, make_folder, move, remove, write_file
+from feitian_sim.experiments.results.event_files import write_events
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.experiments.results.summary import plain, write_json
+from feitian_sim.experiments.runs.single_run import Done
+from feitian_sim.kernel.metric import AtLeast, Column, Tables
+from feitian_sim.kernel.tables import read_columns
+
+_UNFINISHED = ".run="
+#: The kind of fact with the answer of a query, in the form of a file.
+_ANSWER = "odps.answer"
+_written = count()
+
+
+def run_folder(folder: Path, number: int) -> Path:
+    """The folder of run ``number`` of the point at ``folder``."""
+    return folder / f"run={number:04}"
+
+
+def write_run(folder: Path, number: int, done: Done) -> None:
+    """Write the folder of a run, such as ``folder/run=0007``."""
+    final = run_folder(folder, number)
+    path = make_folder(folder, f".{final.name}-{os.getpid()}-{next(_written)}", exist_ok=False)
+    record = done.record
+    done.facts.write_parquet(confined(path, "facts"))
+    _write_answers(path / "answers", done.tables)
+    if done.recorder is not None:
+        write_events(path, done.recorder)
+    write_json(
+        path / "summary.json",
+        {
+            "run": number,
+            "digest": record.digest,
+            "duration_s": done.tables.duration_s,
+            "warmup_s": done.tables.warmup_s,
+            "events": record.events,
+            "warnings": record.warnings,
+            "metrics": {name: plain(value) for name, value in record.metrics.items()},
+            # For each value that is a lower bound, its upper bound; null when that is not known.
+            "at_most": {name: plain(value.most) for name, value in record.metrics.items() if isinstance(value, AtLeast)},
+        },
+    )
+    cost = {"facts": record.facts, "cpu_seconds": record.cpu_seconds, "wall_seconds": record.wall_seconds}
+    write_file(path, "DONE", f"{record.digest}\n{json.dumps(cost)}\n")
+    try:
+        move(folder, path.name, final.name)
+    except OSError:
+        if not (final / "DONE").is_file():
+            raise
+        # Another process has written the same result first.
+        remove(folder, path.name)
+
+
+def _write_answers(path: Path, tables: Tables) -> None:
+    """Write each answer as ``LOAD.NAME.csv``."""
+    found = tables.columns(_ANSWER)
+    if not found:
+        return
+    make_folder(path.parent, path.name)
+    for load, name, text in zip(*(found[column].tolist() for column in ("load", "name", "text")), strict=True):
+        # A name may have characters that no file may have.
+        plain = "".join(one if one.isalnum() or one in "-_." else "_" for one in f"{load}.{name}")
+        write_file(path, f"{plain}.csv", text)
+
+
+def finished_runs(folder: Path) -> list[Path]:
+    """Folders of the finished runs under ``folder``, in order; other processes may write or move runs meanwhile."""
+    # os.walk skips a folder that has disappeared meanwhile; Path.rglob raises.
+    found = (Path(where) for where, _, files in os.walk(folder) if "DONE" in files)
+    return sorted(path for path in found if not path.name.startswith(_UNFINISHED))
+
+
+def stored_tables(folder: Path, duration_s: float, warmup_s: float) -> Tables:
+    """The facts in the folder of a run; each table is read when it is first needed."""
+
+    def read(kind: str) -> dict[str, Column]:
+        path = confined(folder, "facts", f"{kind}.parquet")
+        return read_columns(path) if path.is_file() else {}
+
+    return Tables(read, duration_s=duration_s, warmup_s=warmup_s)
+
+
+def read_record(path: Path) -> RunRecord | None:
+    """The record of a finished run from its folder; None when it is not finished or cannot be read."""
+    try:
+        digest, cost = (path / "DONE").read_text(encoding="utf-8").splitlines()
+        about = json.loads((path / "summary.json").read_text(encoding="utf-8"))
+        spent = json.loads(cost)
+        metrics = {name: math.nan if value is None else value for name, value in about["metrics"].items()}
+        for name, at_most in about["at_most"].items():
+            metrics[name] = AtLeast(metrics[name], math.inf if at_most is None else at_most)
+        return RunRecord(
+            about["run"],
+            digest,
+            about["events"],
+            spent["facts"],
+            spent["cpu_seconds"],
+            spent["wall_seconds"],
+            metrics,
+            about["warmup_s"],
+            tuple(about["warnings"]),
+        )
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return None
+
+
+def remove_unfinished(folder: Path) -> None:
+    """Remove the partial folders of killed runs under ``folder``."""
+    for path in sorted(folder.rglob(f"{_UNFINISHED}*")):
+        remove(folder, path.relative_to(folder).as_posix())

@@ -1,0 +1,91 @@
+"""Runs a scenario once: builds the platform, simulates, and computes the metrics from the facts.
+
+Wall and processor time are read here, outside the simulation, and never reach it.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Callable
+from dataclasses import dataclass
+from time import monotonic, process_time
+
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.experiments.results.signals import raise_if_requested
+from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.kernel import SECOND, EventRecorder, FactTables, InvariantError, less_collection
+from feitian_sim.kernel.causes import Causes
+from feitian_sim.kernel.facts import FactBus
+from feitian_sim.kernel.metric import Tables
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.platform.wiring import build
+
+#: Processor seconds of the runs after which their memory is freed; a search for it takes a tenth of a second or more.
+_FREE_AFTER_S = 2.0
+_unfreed_s = 0.0
+
+
+@dataclass(frozen=True, slots=True)
+class Done:
+    """A finished run with its facts."""
+
+    record: RunRecord
+    facts: FactTables
+    tables: Tables
+    #: Its event trace, if one was asked for.
+    recorder: EventRecorder | None = None
+
+
+def run_once(
+    loaded: Loaded,
+    run: int,
+    reporter: ProgressReporter,
+    position: int | None = None,
+    recorder: EventRecorder | None = None,
+    causes: Causes | None = None,
+    subscribe: Callable[[FactBus], None] | None = None,
+) -> Done:
+    """Simulate run number ``run`` of a scenario; ``position`` is its place in the experiment, if different.
+
+    A ``recorder`` keeps the event trace, and ``causes`` what led to what. ``subscribe`` is called before the first fact.
+    """
+    global _unfreed_s  # The collector serves the whole process, too.
+    if _unfreed_s >= _FREE_AFTER_S:
+        # A platform is full of cycles, and hidden from the collector while it runs: it would stay for good.
+        gc.collect()
+        _unfreed_s = 0.0
+    place = run if position is None else position
+    wall_s, cpu_s = monotonic(), process_time()
+
+    def tell() -> None:
+        raise_if_requested()
+        reporter.tell(place, sim.now / SECOND, sim.event_count)
+
+    # Around both, since the collector would search all that was built between the two.
+    with less_collection():
+        platform = build(loaded, run, recorder=recorder, causes=causes, subscribe=subscribe)
+        sim = platform.sim
+        sim.probes.append(tell)
+        try:
+            ran = platform.run()
+        except InvariantError as error:
+            error.add_note(
+                f"in run {run} with seed {loaded.scenario.seed} of {loaded.path}: running it again gives the same error"
+            )
+            raise
+    raise_if_requested()
+    if recorder is not None:
+        recorder.finish()
+    record = RunRecord(
+        run=run,
+        digest=ran.digest,
+        events=sim.event_count,
+        facts=sim.facts.canonical_count,
+        cpu_seconds=round(process_time() - cpu_s, 3),
+        wall_seconds=round(monotonic() - wall_s, 3),
+        metrics=ran.metrics,
+        warmup_s=ran.tables.warmup_s,
+        warnings=ran.warnings,
+    )
+    _unfreed_s += record.cpu_seconds
+    return Done(record, ran.facts, ran.tables, recorder)

@@ -1,0 +1,88 @@
+"""Task: one run of a study, which any process can carry out; its results are files.
+
+A process needs only the task and the files that it names. So a worker in another process or on another machine does the
+same as the parent would. The result of a run is read back from its folder.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from functools import lru_cache
+from pathlib import Path
+
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.experiments.runs.progress import ProgressReporter
+from feitian_sim.experiments.runs.run_folder import run_folder, write_run
+from feitian_sim.experiments.runs.same_code import source_hash
+from feitian_sim.experiments.runs.single_run import run_once
+from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.trust import Trust, trust_level, trusting
+
+#: Result of a run: its record, or the reason why it failed.
+Outcome = RunRecord | str
+
+
+@dataclass(frozen=True, slots=True)
+class Task:
+    """Run number ``run`` of a scenario at one point of a study; ``folder`` is the folder of that point.
+
+    ``run_hash`` is the hash of the scenario as the parent read it; the run fails if a file has changed since.
+    """
+
+    path: Path
+    overrides: tuple[str, ...]
+    seed: int | None
+    runs: int | None
+    data: tuple[Path, ...]
+    run_hash: str
+    run: int
+    folder: Path
+    #: The trust level of the process that created the task; it applies in the worker, too.
+    trust: Trust = field(default_factory=trust_level)
+
+    @property
+    def run_folder(self) -> Path:
+        """The folder of the run's results."""
+        return run_folder(self.folder, self.run)
+
+
+def tried(task: Task) -> Outcome:
+    """Carry out one run and write its results; returns the reason when it fails."""
+    try:
+        with trusting(task.trust):
+            loaded = _loaded(task.path, task.overrides, task.seed, task.runs, task.data, task.run_hash)
+            done = run_once(loaded, task.run, ProgressReporter(None, 1, loaded.scenario.duration / SECOND))
+        write_run(task.folder, task.run, done)
+    except ScenarioError as error:
+        # The message names its place by itself, down to the line of a user-defined class.
+        return str(error)
+    except Exception as error:
+        return f"{type(error).__name__}: {error}"
+    return done.record
+
+
+def tried_by(code: str, task: Task) -> Outcome:
+    """As :func:`tried`, in a worker that another program started. Raises EnvironmentRefusal if its code differs."""
+    if source_hash() != code:
+        raise EnvironmentRefusal(other_code(f"it runs {Path(__file__).parents[1]}"))
+    return tried(task)
+
+
+def other_code(found: str) -> str:
+    """Error message for a worker with another version of the code, which could give other results."""
+    return (
+        f"a Dask worker has another feitian_sim than this process ({found}): install the same version there, and restart "
+        "the worker"
+    )
+
+
+@lru_cache(maxsize=8)
+def _loaded(
+    path: Path, overrides: tuple[str, ...], seed: int | None, runs: int | None, data: tuple[Path, ...], run_hash: str
+) -> Loaded:
+    """The scenario, read once for all the runs of a point in one process; ``run_hash`` identifies its contents."""
+    loaded = load(path, overrides, seed, runs, data)
+    if loaded.run_hash != run_hash:
+        raise ValueError(f"{path}, or a file that it names, is missing or has changed since the study began")
+    return loaded

@@ -1,0 +1,42 @@
+"""Choice of the metrics that a sweep's table and figure show, in one order.
+
+First come the metrics in the scenario's expectations, as it names them. The others are the first that their subsystem
+declares and that differ between runs: a metric that is the same in all runs says nothing about an axis.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+
+from feitian_sim.experiments.results.manifest import RunRecord
+from feitian_sim.kernel.metric import Metric
+
+#: The most panels that can be read on one page.
+MOST = 6
+#: Subsystems in order of what users notice first, for a scenario whose expectations and axes name none.
+_PARTS = ("fuxi", "pangu", "workloads", "nuwa", "kuafu", "zhongkui", "hardware")
+
+
+def asked(
+    expected: Iterable[str], axes: Iterable[str], declared: Sequence[Metric], records: Sequence[RunRecord]
+) -> tuple[str, ...]:
+    """Names of the metrics to show: those ``expected``, then those of the subsystems that expectations or axes name."""
+    shown = [name for name in dict.fromkeys(expected) if any(name in record.metrics for record in records)]
+    # A metric of which one statistic is expected is shown already.
+    others = [_main(metric) for metric in declared if not any(f"{name}.".startswith(f"{metric.id}.") for name in shown)]
+    moved = [name for name in others if len({record.metrics.get(name) for record in records} - {None}) > 1]
+    parts = {part_of(name) for name in moved}
+    named = [part for part in map(part_of, (*shown, *axes)) if part in parts]
+    for part in dict.fromkeys(named or [part for part in _PARTS if part in parts][:1]):
+        shown += [name for name in moved if part_of(name) == part]
+    return tuple(shown[:MOST])
+
+
+def part_of(name: str) -> str:
+    """The subsystem to which a metric or a key of the scenario belongs."""
+    return name.partition(".")[0]
+
+
+def _main(metric: Metric) -> str:
+    """The value that represents a metric: its mean where it has many values."""
+    return f"{metric.id}.mean" if metric.statistics else metric.id

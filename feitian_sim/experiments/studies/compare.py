@@ -1,0 +1,177 @@
+"""Comparison of variants of one scenario with a baseline under the same random draws, or of two results.
+
+A comparison is a study like a sweep. With a wanted precision, runs are added until the interval of the chosen metric is
+narrow enough for every variant; finished runs are kept.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.results import summary as summaries
+from feitian_sim.experiments.results.manifest import Began, RunRecord
+from feitian_sim.experiments.results.reader import BASE, Results
+from feitian_sim.experiments.results.store import Building
+from feitian_sim.experiments.runs.run_folder import read_record
+from feitian_sim.experiments.runs.task import Outcome
+from feitian_sim.experiments.studies.comparison import Comparison, comparison_of
+from feitian_sim.experiments.studies.paired import runs_needed
+from feitian_sim.experiments.studies.study import Study, study_of
+from feitian_sim.experiments.studies.sweep import (
+    Found,
+    Listener,
+    SweepOptions,
+    Swept,
+    carried_out,
+    compared,
+    complete,
+    found_of,
+    study_folder,
+)
+from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.scenario.metrics import library
+
+#: Default number of runs of each variant: fewer say little about how much runs vary.
+RUNS = 5
+
+
+@dataclass(frozen=True, slots=True)
+class Precision:
+    """Wanted precision: runs are added until the interval of ``metric`` is ``ratio`` of the mean.
+
+    ``metric`` None: the first goal that varies.
+    """
+
+    ratio: float
+    metric: str | None
+    most_runs: int
+
+
+@dataclass(frozen=True, slots=True)
+class Compared:
+    """A finished comparison."""
+
+    swept: Swept
+    comparison: Comparison
+
+
+def compare(
+    path: str | Path,
+    options: SweepOptions,
+    baseline: str | None = None,
+    precision: Precision | None = None,
+    listener: Listener | None = None,
+) -> Compared:
+    """Run the variants of the scenario at ``path`` (the combinations of its axes) and compare them.
+
+    Raises ScenarioError for mistakes in the scenario of any variant, before anything is run.
+    """
+    data = (options.data,) if options.data else ()
+    study = study_of("compare", path, options.overrides, options.axes, options.seed, options.runs, data, baseline)
+    if len(study.points) < 2:
+        raise ScenarioError(f"{path}: a comparison needs at least two variants: give them, as in --vary key=a,b")
+    if study.base.own["runs"] == 1:
+        # For comparisons the default counts as the file's own number.
+        study = replace(study, base=replace(study.base, own={**study.base.own, "runs": RUNS}))
+        if options.runs is None and study.run_count == 1:
+            study = study.with_runs(RUNS)
+    if precision is not None:
+        study = replace(study, until=repr(precision))
+    began = Began.now()
+    with study_folder(options.output, study) as folder:
+        outcomes = carried_out(study, folder, options, began, listener)
+        while precision is not None:
+            more = _more_runs(study, found_of(study, outcomes), precision)
+            if more <= study.run_count:
+                break
+            study = study.with_runs(more)
+            study.write_plan(folder.path)
+            outcomes = carried_out(study, folder, options, began, listener)
+        return completed(study, folder, outcomes, began, options)
+
+
+def completed(
+    study: Study, folder: Building, outcomes: dict[int, Outcome], began: Began, options: SweepOptions
+) -> Compared:
+    """Write the results over all runs."""
+    swept = complete(study, folder, outcomes, began, options.render)
+    return Compared(swept, compared(study, swept.found))
+
+
+def _more_runs(study: Study, found: Found, precision: Precision) -> int:
+    """Number of runs of each variant that the precision needs, estimated from the finished ones."""
+    comparison = compared(study, found)
+    metric = precision.metric or _first_that_varies(comparison)
+    if metric is None:
+        return study.run_count
+    values = [[run[metric] for run in comparison.runs[label].values() if metric in run] for label in comparison.labels]
+    known = [one for one in values if len(one) >= 2]
+    if not known:
+        raise ScenarioError(
+            f"{metric} was measured in fewer than two runs, so it has no precision: choose another metric with --of"
+        )
+    needed = max(runs_needed(one, precision.ratio) for one in known)
+    # An estimate from a few runs is itself uncertain: at most three times as many at once.
+    return min(needed, 3 * study.run_count, precision.most_runs)
+
+
+def _first_that_varies(comparison: Comparison) -> str | None:
+    for goal in comparison.goals:
+        for label in comparison.labels:
+            cell = comparison.cell(goal.metric, label)
+            if cell is not None and cell.estimate.interval is not None:
+                low, high = cell.estimate.interval
+                if low < high and cell.estimate.value:
+                    return goal.metric
+    return None
+
+
+def compare_results(directories: Sequence[Path]) -> Comparison:
+    """Compare results of ``feitian run``, the first as the baseline; runs are paired where the seed is the same.
+
+    Raises EnvironmentRefusal for a folder that is no such result.
+    """
+    results = [Results(directory) for directory in directories]
+    labels = _labels(results)
+    records: list[tuple[str, RunRecord]] = []
+    for label, one in zip(labels, results, strict=True):
+        if one.manifest.get("axes"):
+            raise EnvironmentRefusal(f"{one.directory} is a sweep: name results of `feitian run`")
+        found = [read_record(folder) for folder in sorted(one.directory.glob(f"runs/{BASE}/run=*"))]
+        records += [(label, record) for record in found if record is not None]
+    if len({one.seed for one in results}) > 1:
+        # Runs of different seeds are independent and are not paired.
+        records = [(label, _renumbered(record, 10**6 * labels.index(label))) for label, record in records]
+    comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
+    return replace(comparison, verdicts={label: _verdicts(one) for label, one in zip(labels, results, strict=True)})
+
+
+def _verdicts(results: Results) -> list[summaries.Verdict]:
+    """The expectations of a stored result, as they were evaluated when it ran."""
+    rows = json.loads((results.directory / "summary.json").read_text(encoding="utf-8"))["expectations"]
+    return [
+        summaries.Verdict(
+            row["text"], row["metric"], row["ok"], summaries.measured(row), row["unit"], row["runs_held"],
+            row["runs_failed"], row["runs"],
+        )
+        for row in rows
+    ]  # fmt: skip
+
+
+def _labels(results: Sequence[Results]) -> list[str]:
+    names: list[str] = [one.name for one in results]
+    if len(dict.fromkeys(names)) == len(names):
+        return names
+    folders = [one.directory.name for one in results]
+    if len(dict.fromkeys(folders)) == len(folders):
+        return folders
+    return [str(one.directory) for one in results]
+
+
+def _renumbered(record: RunRecord, by: int) -> RunRecord:
+    fields: dict[str, Any] = {name: getattr(record, name) for name in RunRecord.__slots__}
+    return RunRecord(**{**fields, "run": record.run + by})

@@ -1,0 +1,293 @@
+"""Comparison table: every metric of every variant, and its paired difference to the baseline."""
+
+from __future__ import annotations
+
+import csv
+import math
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.bottleneck import compare_bottlenecks
+from feitian_sim.experiments.results.confinement import text_file
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
+from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
+from feitian_sim.experiments.results.summary import Verdict, expectation_row, plain
+from feitian_sim.experiments.studies.comparison_answer import answer_of
+from feitian_sim.experiments.studies.comparison_table import expectation_label
+from feitian_sim.experiments.studies.goals import Goal, goal_of, ranked, value_names
+from feitian_sim.experiments.studies.paired import Difference, difference, interval_of
+from feitian_sim.kernel.metric import AtLeast, Metric, most
+from feitian_sim.scenario.metrics import MetricTable, declared
+
+#: The metric for which the share of runs with any loss is reported.
+_LOST = "pangu.chunks_lost"
+#: What kind of bound a difference is, by whether the variant's value and the baseline's are lower bounds.
+_BOUNDS = {(True, False): "lower", (False, True): "upper", (True, True): "unknown"}
+
+
+@dataclass(frozen=True, slots=True)
+class Cell:
+    """Metric of a variant; ``difference`` is None for the baseline, and where no runs are paired."""
+
+    estimate: Estimate
+    difference: Difference | None
+
+
+@dataclass(frozen=True, slots=True)
+class Reference:
+    """Published numbers, or those of a closed form, for a metric: what they are, and the value for each variant."""
+
+    quantity: str
+    values: dict[str, float]
+
+
+@dataclass(frozen=True)
+class Comparison:
+    """The variants by label, in order, with the baseline, and the metrics of each run by number."""
+
+    labels: tuple[str, ...]
+    baseline: str
+    runs: Mapping[str, Mapping[int, Mapping[str, float]]]
+    units: Mapping[str, str]
+    #: What is published of a metric, or follows from a closed form.
+    references: Mapping[str, Reference] = field(default_factory=dict)
+    #: The result of each expectation, by variant.
+    verdicts: Mapping[str, Sequence[Verdict]] = field(default_factory=dict)
+    #: The scenario's question.
+    question: str = ""
+    #: Metrics, or values of metrics, that are shown first and count most in the answer.
+    show: tuple[str, ...] = ()
+    #: The scenario keys that are varied.
+    axes: tuple[str, ...] = ()
+    #: All metrics, in the order of their declaration.
+    declarations: Sequence[Metric] = field(default_factory=declared)
+
+    @cached_property
+    def metrics(self) -> tuple[str, ...]:
+        """The metrics that at least one run has."""
+        return tuple(dict.fromkeys(name for label in self.labels for run in self.runs[label].values() for name in run))
+
+    @cached_property
+    def _table(self) -> MetricTable:
+        return MetricTable(self.declarations)
+
+    @cached_property
+    def shown_first(self) -> tuple[str, ...]:
+        """The values that ``show`` names."""
+        return value_names(self.show, self._table)
+
+    @cached_property
+    def goals(self) -> tuple[Goal, ...]:
+        """The measured values that matter, most important first: those of ``show``, then by :func:`.goals.ranked`."""
+        expected = [verdict.metric for verdicts in self.verdicts.values() for verdict in verdicts]
+        others = ranked(self.declarations, expected, (*self.show, *self.axes), self.differs)
+        return tuple(self.goal(name) for name in dict.fromkeys((*self.shown_first, *others)) if name in self.metrics)
+
+    def goal(self, metric: str) -> Goal:
+        """The label, direction and category of any value."""
+        return goal_of(metric, self._table)
+
+    def differs(self, metric: str) -> bool:
+        """Whether the means of the variants differ; a missing value counts as zero."""
+        cells = [self.cell(metric, label) for label in self.labels if self.runs[label]]
+        return len({cell.estimate.value if cell else 0.0 for cell in cells}) > 1
+
+    def mean(self, goal: Goal, label: str) -> float:
+        """The mean over the runs of a variant; NaN where no run has the value."""
+        cell = self.cell(goal.metric, label)
+        return math.nan if cell is None else cell.estimate.value
+
+    def passes(self, label: str) -> bool:
+        """Whether a variant has finished runs, and every expectation held in each of them."""
+        return bool(self.runs[label]) and all(verdict.held for verdict in self.verdicts.get(label, ()))
+
+    def cell(self, metric: str, label: str) -> Cell | None:
+        """A metric of a variant; None where no run of the variant has it."""
+        if (metric, label) not in self._cells:
+            self._cells[metric, label] = self._found(metric, label)
+        return self._cells[metric, label]
+
+    @cached_property
+    def _cells(self) -> dict[tuple[str, str], Cell | None]:
+        return {}
+
+    def _found(self, metric: str, label: str) -> Cell | None:
+        ours = {run: values[metric] for run, values in self.runs[label].items() if metric in values}
+        if not ours:
+            return None
+        values = list(ours.values())
+        estimate = Estimate(metric, self.units.get(metric, ""), mean(values), interval_of(metric, values), len(values))
+        return Cell(estimate, None if label == self.baseline else self._difference(metric, label, self.baseline))
+
+    @cached_property
+    def _differences(self) -> dict[tuple[str, str, str], Difference | None]:
+        return {}
+
+    def _difference(self, metric: str, label: str, other: str) -> Difference | None:
+        """One variant minus another, over the runs in which both have the value; None if there are none."""
+        key = metric, label, other
+        if key not in self._differences:
+            ours, theirs = self.runs[label], self.runs[other]
+            both = [run for run, values in ours.items() if metric in values and metric in theirs.get(run, ())]
+            pairs = [ours[run][metric] for run in both], [theirs[run][metric] for run in both]
+            self._differences[key] = difference(metric, *pairs, len(self.labels) - 1) if both else None
+        return self._differences[key]
+
+    def is_bound(self, goal: Goal, label: str) -> bool:
+        """Whether a variant's value is only a lower bound.
+
+        If one total of a variant is, all its totals are: the traffic between racks grows with an unfinished repair.
+        """
+        return isinstance(self.mean(goal, label), AtLeast) or (goal.category == "total" and label in self._unfinished)
+
+    @cached_property
+    def _unfinished(self) -> set[str]:
+        return {
+            label
+            for label in self.labels
+            for values in self.runs[label].values()
+            for name, value in values.items()
+            if most(value) > value and self.goal(name).category == "total"
+        }
+
+    def beats(self, goal: Goal, winner: str, loser: str) -> bool:
+        """Whether ``winner`` is better and the paired interval excludes a tie. A lower bound beats nothing."""
+        sign = -1 if goal.better == "lower" else 1
+        if goal.better is None or self.is_bound(goal, winner):
+            return False
+        if not sign * self.mean(goal, winner) > sign * self.mean(goal, loser):
+            return False
+        found = self._difference(goal.metric, winner, loser)
+        return found is not None and found.is_certain and sign * found.value > 0
+
+    def best(self, goal: Goal) -> tuple[str, ...]:
+        """The variant that meets the expectations and beats every other one; empty if there is none."""
+        finished = [label for label in self.labels if self.runs[label]]
+        return tuple(
+            label
+            for label in finished
+            if len(finished) > 1
+            and self.passes(label)
+            and all(self.beats(goal, label, other) for other in finished if other != label)
+        )
+
+    def lost(self, label: str) -> tuple[int, int, float, float] | None:
+        """The number of runs with any loss, the number of runs, and the 95 % interval of that share (Wilson)."""
+        lost = [values[_LOST] > 0 for values in self.runs[label].values() if _LOST in values]
+        return (sum(lost), len(lost), *wilson(sum(lost), len(lost))) if lost else None
+
+    def document(self, definitions: Mapping[str, str], *, only_goals: bool = False) -> dict[str, Any]:
+        """The content of comparison.json; ``only_goals`` leaves out the other metrics, whose intervals take time."""
+        answer, goals = answer_of(self), [goal.metric for goal in self.goals]
+        return {
+            "schema_version": SCHEMA_VERSION,
+            "question": self.question,
+            "answer": [*answer.sentences, *compare_bottlenecks({label: self._means(label) for label in self.labels})],
+            "recommended": list(answer.recommended),
+            "baseline": self.baseline,
+            "variants": list(self.labels),
+            "pairing": "run n of every variant draws the same chance (common random numbers)",
+            "intervals": "95 %; of differences simultaneous over the variants (Dunnett on pairs, or BCa for quantiles)",
+            "runs_with_loss": {label: self._lost_row(label) for label in self.labels},
+            "expectations": self._expectation_rows(),
+            "goals": goals,
+            "cited": list(dict.fromkeys((*self.shown_first, *answer.cited))),
+            "metrics": [self._row(metric, definitions) for metric in (goals if only_goals else self.metrics)],
+        }
+
+    def _means(self, label: str) -> dict[str, float]:
+        runs = self.runs[label].values()
+        names = dict.fromkeys(name for run in runs for name in run)
+        return {name: mean([run[name] for run in runs if name in run]) for name in names}
+
+    def _expectation_rows(self) -> list[dict[str, Any]]:
+        rows: dict[str, dict[str, Any]] = {}
+        for label, verdicts in self.verdicts.items():
+            for verdict in verdicts:
+                name = expectation_label(verdict.text, verdict.metric, self.goal(verdict.metric).label)
+                row = rows.setdefault(verdict.text, {"text": verdict.text, "label": name, "variants": {}})
+                row["variants"][label] = expectation_row(verdict)
+        return list(rows.values())
+
+    def _lost_row(self, label: str) -> dict[str, Any] | None:
+        found = self.lost(label)
+        return None if found is None else {"hits": found[0], "runs": found[1], "interval": [found[2], found[3]]}
+
+    def _row(self, metric: str, definitions: Mapping[str, str]) -> dict[str, Any]:
+        goal = self.goal(metric)
+        cells = {label: cell for label in self.labels if (cell := self.cell(metric, label))}
+        reference = self.references.get(metric)
+        return {
+            "name": metric,
+            "label": goal.label,
+            "unit": self.units.get(metric, ""),
+            "definition": definitions.get(metric, ""),
+            "better": goal.better,
+            "best": list(self.best(goal)),
+            "eligible": [label for label in cells if self.passes(label) and not self.is_bound(goal, label)],
+            "variants": {label: _cell_row(cell, cells.get(self.baseline)) for label, cell in cells.items()},
+            **({} if reference is None else {"reference": {"quantity": reference.quantity, "values": reference.values}}),
+        }
+
+    def write_csv(self, path: Path) -> None:
+        """Write every metric as a table, with a row for each variant."""
+        with text_file(path.parent, path.name) as file:
+            writer = csv.writer(file, lineterminator="\n")
+            writer.writerow(
+                ("metric", "unit", "variant", "value", "low", "high", "difference", "difference_low", "difference_high",
+                 "pairs", "method", "at_least")
+            )  # fmt: skip
+            for metric in self.metrics:
+                for label in self.labels:
+                    cell = self.cell(metric, label)
+                    if cell is not None:
+                        writer.writerow((metric, self.units.get(metric, ""), label, *_csv_row(cell)))
+
+
+def comparison_of(
+    records: Sequence[tuple[str, RunRecord]],
+    labels: Sequence[str],
+    baseline: str,
+    units: Mapping[str, str],
+    references: Mapping[str, Reference] | None = None,
+) -> Comparison:
+    """Compare finished runs, each given with the label of its variant."""
+    runs: dict[str, dict[int, Mapping[str, float]]] = {label: {} for label in labels}
+    for label, record in records:
+        runs[label][record.run] = record.metrics
+    return Comparison(tuple(labels), baseline, runs, units, references or {})
+
+
+def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
+    row: dict[str, Any] = {
+        "value": plain(cell.estimate.value),
+        "at_least": isinstance(cell.estimate.value, AtLeast),
+        "interval": None if cell.estimate.interval is None else [plain(one) for one in cell.estimate.interval],
+        "runs": cell.estimate.runs,
+    }
+    if cell.difference is not None and baseline is not None:
+        bounds = row["at_least"], isinstance(baseline.estimate.value, AtLeast)
+        found = cell.difference
+        low_high = None if found.low is None or found.high is None else [plain(found.low), plain(found.high)]
+        row["difference"] = {
+            "value": plain(found.value),
+            "interval": low_high,
+            "significant": found.is_certain,
+            "bound": _BOUNDS.get(bounds),
+            "pairs": found.pairs,
+            "method": found.method,
+        }
+    return row
+
+
+def _csv_row(cell: Cell) -> tuple[Any, ...]:
+    low, high = cell.estimate.interval or (None, None)
+    found = cell.difference
+    at_least = int(isinstance(cell.estimate.value, AtLeast))
+    value = float(cell.estimate.value)
+    if found is None:
+        return (value, low, high, None, None, None, None, None, at_least)
+    return (value, low, high, found.value, found.low, found.high, found.pairs, found.method, at_least)

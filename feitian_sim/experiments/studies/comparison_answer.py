@@ -1,0 +1,224 @@
+"""The answer of a comparison in a few sentences: which variants meet the expectations, which to choose, at what price.
+
+The goals are taken in order of importance. At each, the candidates that another candidate beats significantly drop out.
+Whatever the remaining one loses in is its price. Every number in a sentence is a mean that the table also shows.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from feitian_sim.experiments.results.summary import Verdict
+from feitian_sim.experiments.studies.comparison_table import expectation_label
+from feitian_sim.experiments.studies.goals import Goal
+from feitian_sim.kernel.metric import most
+from feitian_sim.kernel.number_format import format_quantity
+
+if TYPE_CHECKING:
+    from feitian_sim.experiments.studies.comparison import Comparison
+
+#: Relative differences: one below the first decides only if no goal has a larger one; one below the second never does.
+_MARGINS = (0.05, 0.01)
+#: The most advantages, prices or failed expectations that a sentence lists.
+_MAX_LISTED = 2
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The sentences, the recommended variants (several if they tie), and the metric values that are cited."""
+
+    sentences: tuple[str, ...]
+    recommended: tuple[str, ...]
+    cited: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class _Gap:
+    """A goal in which a variant differs significantly from ``rivals``, best rival first."""
+
+    goal: Goal
+    rivals: tuple[str, ...]
+
+
+def answer_of(comparison: Comparison) -> Answer:
+    """The answer. No variant is recommended if none meets the expectations, or if none is better than another."""
+    finished = [label for label in comparison.labels if comparison.runs[label]]
+    passing = [label for label in finished if comparison.passes(label)]
+    candidates = passing or finished
+    goals = [goal for goal in comparison.goals if goal.better is not None]
+    chosen = _narrowed(comparison, goals, candidates)
+    sentences = _expectations(comparison, finished, passing)
+    gaps: list[_Gap] = []
+    if len(chosen) < len(candidates):
+        choice, gaps = _choice(comparison, goals, chosen, candidates, recommend=bool(passing))
+        sentences += choice
+    elif len(passing) == 1 < len(finished):
+        gaps = _gaps(comparison, goals, passing[0], finished, ahead=False)[:_MAX_LISTED]
+        price = f" The price: it is worse in {_listed(comparison, passing[0], gaps)}." if gaps else ""
+        sentences.append(f"Choose {passing[0]}.{price}")
+    else:
+        chosen = []
+        sentences.append(_no_winner(comparison, goals, candidates))
+    caveats, cited = _caveats(comparison, goals, chosen, finished)
+    cited = [*(gap.goal.metric for gap in gaps), *cited]
+    return Answer((*sentences, *caveats), tuple(chosen if passing else ()), tuple(dict.fromkeys(cited)))
+
+
+def _expectations(comparison: Comparison, finished: Sequence[str], passing: Sequence[str]) -> list[str]:
+    count = max((len(verdicts) for verdicts in comparison.verdicts.values()), default=0)
+    if not count:
+        return []
+    what = "the expectation" if count == 1 else f"all {count} expectations"
+    if len(passing) == len(comparison.labels):
+        return [f"Every variant meets {what}."]
+    if not passing:
+        met = f"No variant meets {what}"
+    else:
+        met = f"Only {_joined(passing)} {'meets' if len(passing) == 1 else 'meet'} {what}"
+    missed: dict[tuple[str, bool], dict[str, Verdict]] = {}
+    for label in finished:
+        verdicts = [verdict for verdict in comparison.verdicts.get(label, ()) if not verdict.held]
+        if verdicts:
+            first = next((verdict for verdict in verdicts if verdict.runs_failed), verdicts[0])
+            name = expectation_label(first.text, first.metric, comparison.goal(first.metric).label)
+            missed.setdefault((name, bool(first.runs_failed)), {})[label] = first
+    clauses = [_miss(name, failed, verdicts) for (name, failed), verdicts in missed.items()][:_MAX_LISTED]
+    return [f"{met}: {'; '.join(clauses)}." if clauses else f"{met}."]
+
+
+def _miss(name: str, failed: bool, verdicts: dict[str, Verdict]) -> str:
+    who = _joined(list(verdicts))
+    if not failed:
+        return f"for {who} the run is too short to decide {name}"
+    if len(verdicts) > 1:
+        return f"{who} fail {name}"
+    (verdict,) = verdicts.values()
+    found = "not measured" if verdict.found is None else format_quantity(verdict.found, verdict.unit)
+    runs = f", in {verdict.runs_failed} of {verdict.runs} runs" if verdict.runs > 1 else ""
+    return f"{who} fails {name} ({found}{runs})"
+
+
+def _narrowed(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> list[str]:
+    """The candidates that remain when, goal by goal, those that are beaten drop out."""
+    remaining = list(candidates)
+    for margin in _MARGINS:
+        for goal in goals:
+            remaining = [
+                label
+                for label in remaining
+                if not any(_leads(comparison, goal, other, label, margin) for other in remaining)
+            ] or remaining
+    return remaining
+
+
+def _leads(comparison: Comparison, goal: Goal, winner: str, loser: str, margin: float) -> bool:
+    """Whether ``winner`` is significantly better, and by at least this share of the larger value."""
+    if not comparison.beats(goal, winner, loser):
+        return False
+    ours, theirs = comparison.mean(goal, winner), comparison.mean(goal, loser)
+    size = max(abs(ours), abs(theirs))
+    if goal.category == "share":
+        # An availability of 99.99 % is ten times as good as one of 99.9 %.
+        size = min(size, 1 - min(ours, theirs))
+    return abs(ours - theirs) >= margin * size
+
+
+def _gaps(comparison: Comparison, goals: Sequence[Goal], label: str, others: Sequence[str], *, ahead: bool) -> list[_Gap]:
+    """The goals in which a variant is ahead of, or behind, any of the others; substantial differences first."""
+    gaps: dict[Goal, _Gap] = {}
+    for margin in _MARGINS:
+        for goal in goals:
+            pairs = {other: (label, other) if ahead else (other, label) for other in others}
+            rivals = [
+                other for other, (winner, loser) in pairs.items() if _leads(comparison, goal, winner, loser, margin)
+            ]
+            if rivals:
+                means = {rival: comparison.mean(goal, rival) for rival in rivals}
+                rivals.sort(key=means.__getitem__, reverse=goal.better == "higher")
+                gaps.setdefault(goal, _Gap(goal, tuple(rivals)))
+    return list(gaps.values())
+
+
+def _choice(
+    comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], candidates: Sequence[str], *, recommend: bool
+) -> tuple[list[str], list[_Gap]]:
+    """The sentences about the chosen variants, and the differences that they cite."""
+    ahead = {label: _gaps(comparison, goals, label, candidates, ahead=True) for label in chosen}
+    label = max(chosen, key=lambda name: len(ahead[name]))
+    reasons = ahead[label][:1]
+    # The second reason is preferably one against a variant that the first does not cover.
+    reasons += sorted(ahead[label][1:], key=lambda gap: set(gap.rivals) <= set(reasons[0].rivals))[: _MAX_LISTED - 1]
+    subject = "it" if len(chosen) == 1 else label
+    opening = f"Choose {_joined(chosen, 'or')}" if recommend else f"The best of them is {_joined(chosen, 'or')}"
+    tie = " (no significant difference between them)" if len(chosen) > 1 else ""
+    because = f": {subject} is better in {_listed(comparison, label, reasons)}" if reasons else ""
+    sentences = [f"{opening}{tie}{because}."]
+    prices = _gaps(comparison, goals, label, candidates, ahead=False)
+    if prices:
+        more = f", and in {len(prices) - _MAX_LISTED} more" if len(prices) > _MAX_LISTED else ""
+        price = f"The price: {subject} is worse in {_listed(comparison, label, prices[:_MAX_LISTED])}{more}."
+        instead = f" If {prices[0].goal.label} matters more, choose {prices[0].rivals[0]}." if recommend else ""
+        sentences.append(price + instead)
+    elif not any(comparison.is_bound(goal, label) for goal in goals):
+        sentences[0] += f" {'It' if len(chosen) == 1 else label} is not notably worse in any headline metric."
+    return sentences, [*reasons, *prices[:_MAX_LISTED]]
+
+
+def _listed(comparison: Comparison, label: str, gaps: Sequence[_Gap]) -> str:
+    """``time at risk (3 min against 12 min with random)`` for each gap."""
+    texts = []
+    for gap in gaps:
+        unit, rival = comparison.units.get(gap.goal.metric, ""), gap.rivals[0]
+        ours, theirs = (format_quantity(comparison.mean(gap.goal, name), unit) for name in (label, rival))
+        texts.append(f"{gap.goal.label} ({ours} against {theirs} with {rival})")
+    return " and in ".join(texts)
+
+
+def _no_winner(comparison: Comparison, goals: Sequence[Goal], candidates: Sequence[str]) -> str:
+    if len(candidates) < 2:
+        return "Fewer than two variants have finished runs, so there is nothing to compare."
+    first, *others = (set(comparison.runs[label]) for label in candidates)
+    pairs = len(first.intersection(*others))
+    if not pairs:
+        return "The runs have different seeds and cannot be paired, so no variant is marked as best."
+    if pairs == 1:
+        return "One run of each variant cannot separate a difference from chance: use --runs 5 or more."
+    if not goals:
+        return "No headline metric was measured: name the metrics to compare with --metric."
+    who = "the variants" if len(candidates) == len(comparison.labels) else _joined(candidates)
+    return f"With {pairs} runs each, no headline metric has a significant difference of 1 % or more between {who}."
+
+
+def _caveats(
+    comparison: Comparison, goals: Sequence[Goal], chosen: Sequence[str], finished: Sequence[str]
+) -> tuple[list[str], list[str]]:
+    """Sentences about losses of the chosen variants and about unfinished work, and the values that they cite."""
+    sentences, cited = [], []
+    losses = [(goal, label) for goal in goals if goal.category == "loss" for label in chosen]
+    for goal, label in losses:
+        hits = sum(values.get(goal.metric, 0) > 0 for values in comparison.runs[label].values())
+        if hits:
+            sentences.append(f"Note that {label} has {goal.label} in {hits} of {len(comparison.runs[label])} runs.")
+            cited.append(goal.metric)
+            break
+    unfinished = [
+        (goal, label)
+        for goal in goals
+        for label in finished
+        if (cell := comparison.cell(goal.metric, label)) and most(cell.estimate.value) > cell.estimate.value
+    ]
+    if unfinished:
+        who = _joined([label for label in finished if any(label == other for _, other in unfinished)])
+        goal = unfinished[0][0]
+        sentences.append(
+            f"The run ended before {who} had finished: values with > ({goal.label}) are lower bounds and win nothing. "
+            "Increase `duration`."
+        )
+        cited.append(goal.metric)
+    return sentences, cited
+
+
+def _joined(names: Sequence[str], conjunction: str = "and") -> str:
+    return f"{', '.join(names[:-1])} {conjunction} {names[-1]}" if len(names) > 1 else names[0]

@@ -1,0 +1,79 @@
+"""Goals: the metric values that a comparison shows, in order of importance.
+
+Everything comes from the metrics' own declarations (label, direction, category, headline) and from what the scenario
+names. Any other value can be chosen with ``--metric``.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass
+
+from feitian_sim.experiments.studies.asked import part_of
+from feitian_sim.kernel.metric import Category, Direction, Metric
+from feitian_sim.scenario.metrics import MetricTable
+
+#: A subsystem that the scenario names gets this many headlines in before the first of any other subsystem.
+_HEAD_START = 3
+
+
+@dataclass(frozen=True, slots=True)
+class Goal:
+    """A value of a metric, such as ``pangu.read_latency_s.p99``; ``better`` is None if neither direction is."""
+
+    metric: str
+    label: str
+    better: Direction | None
+    category: Category
+
+
+def goal_of(name: str, table: MetricTable) -> Goal:
+    """The goal for any value. The number of a metric's samples has no better direction, nor has an unknown name."""
+    try:
+        metric, statistic = table.split(name)
+    except ValueError:
+        return Goal(name, name, None, "level")
+    if statistic in ("count", "open"):
+        return Goal(name, table.label(name), None, "total")
+    return Goal(name, table.label(name), metric.better, metric.category)
+
+
+def value_names(names: Iterable[str], table: MetricTable) -> tuple[str, ...]:
+    """The names, with a metric that has statistics replaced by its headline values. Raises ValueError if unknown."""
+    values: list[str] = []
+    for name in names:
+        metric, statistic = table.split(name)
+        values += main_values(metric) if statistic is None else [f"{metric.id}.{statistic}"]
+    return tuple(dict.fromkeys(values))
+
+
+def ranked(
+    declared: Sequence[Metric], expected: Sequence[str], named: Iterable[str], differs: Callable[[str], bool]
+) -> list[str]:
+    """The headline and ``expected`` values: losses, then the expected ones, then the other headlines.
+
+    Subsystems take turns, each with its headlines in the order of declaration. Those that occur in ``named`` (metrics
+    or scenario keys) have a head start. Values that do not differ between variants are last.
+    """
+    focus = {part_of(name) for name in (*named, *expected)}
+    headlines = [(name, metric) for metric in declared if metric.headline for name in main_values(metric)]
+    taken: Counter[str] = Counter()
+    turn = {}
+    for name, _ in headlines:
+        part = part_of(name)
+        turn[name] = taken[part] + (0 if part in focus else _HEAD_START)
+        taken[part] += differs(name)
+    losses = [name for name, metric in headlines if metric.category == "loss"]
+    # Subsystems are declared from the bottom up, and users see the top.
+    parts = list(taken)
+    others = sorted(turn, key=lambda name: (turn[name], -parts.index(part_of(name))))
+    return sorted(dict.fromkeys((*losses, *expected, *others)), key=lambda name: not differs(name))
+
+
+def main_values(metric: Metric) -> list[str]:
+    """The names of the values that stand for a metric: its headline statistics, else its mean."""
+    if not metric.statistics:
+        return [metric.id]
+    statistics = metric.headline if isinstance(metric.headline, tuple) and metric.headline else ("mean",)
+    return [f"{metric.id}.{statistic}" for statistic in statistics]

@@ -1,0 +1,180 @@
+"""``feitian place``: surveys the data layouts that placement policies give, without simulating.
+
+Every variant places the same dataset on the same machines, with the draws of run 0 of the scenario's seed: the layout
+is the one that a run would begin with.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from feitian_sim.experiments.results.statistics import lowest
+from feitian_sim.experiments.studies.study import Axes, Point, points_of
+from feitian_sim.hardware import DataCenter
+from feitian_sim.kernel import ScenarioError, SimulatedError, Simulation
+from feitian_sim.operations import wiring as operations
+from feitian_sim.pangu.config import PanguConfig, SurveyConfig
+from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.placement.cluster_view import ClusterView
+from feitian_sim.pangu.survey.capacity import low_fill_warning
+from feitian_sim.pangu.survey.survey import Survey, made_layout, survey
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.plugins import blamed
+from feitian_sim.scenario.roles import roles
+
+PLACEMENT = "pangu.placement"
+_DEPEND_ON_FILL = "loss probabilities, copysets, scatter width and imbalance"
+#: The keys on which a survey depends, with everything below them.
+_LAYOUT_KEYS = (
+    PLACEMENT, "pangu.dataset", "pangu.replicas", "pangu.redundancy", "pangu.chunk_size", "pangu.survey", "operations",
+    "seed", "cluster.racks", "cluster.machines_per_rack", "cluster.machine", "cluster.machines", "cluster.machine_list",
+    "cluster.power", "cluster.costs",
+)  # fmt: skip
+
+
+@dataclass(frozen=True, slots=True)
+class Placed:
+    """The survey of one policy; ``warnings`` are texts."""
+
+    label: str
+    survey: Survey
+    warnings: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Failed:
+    """A policy that could not place the dataset, and why."""
+
+    label: str
+    reason: str
+
+
+def placed(
+    path: Path, overrides: tuple[str, ...], axes: Axes, seed: int | None, data: tuple[Path, ...]
+) -> tuple[list[Placed], list[Failed]]:
+    """Place the dataset of a scenario by each policy on its axes, or only by its own.
+
+    Raises ScenarioError for mistakes in the scenario, when it has no dataset, and when every policy fails.
+    """
+    points = points_of(axes) if axes else [Point(())]
+    all_loaded = [load(path, (*overrides, *point.overrides), seed, None, data) for point in points]
+    for loaded in all_loaded:
+        _config_of(loaded)
+    done: list[Placed] = []
+    failed: list[Failed] = []
+    for point, loaded in zip(points, all_loaded, strict=True):
+        label = point.label or _own_label(loaded)
+        try:
+            found = survey_of(loaded)
+        except (ScenarioError, SimulatedError) as error:
+            failed.append(Failed(label, str(error)))
+        else:
+            low_fill = low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL)
+            done.append(Placed(label, found, (*warnings_of(found), *filter(None, [low_fill]))))
+    if not done:
+        raise ScenarioError("\n".join(f"{one.label}: {one.reason}" for one in failed))
+    return done, failed
+
+
+def ineffective_axes(axes: Axes) -> list[str]:
+    """A warning for each axis that cannot change a layout or its survey."""
+    paths = {key: key.replace("[", ".") + "." for key in axes}
+    return [
+        f"{key} has no effect in `feitian place`, which simulates nothing: use `feitian compare` or `feitian durability`"
+        for key, path in paths.items()
+        if not any(path.startswith(f"{known}.") or known.startswith(path) for known in _LAYOUT_KEYS)
+    ]
+
+
+def _config_of(loaded: Loaded) -> PanguConfig:
+    config = loaded.scenario.pangu
+    if config is None or config.dataset is None:
+        raise ScenarioError(f"{loaded.path}: nothing to place: add pangu.dataset, as in dataset: {{bytes: 500TB}}")
+    return config
+
+
+def survey_of(loaded: Loaded) -> Survey:
+    """The survey of a scenario's layout. Raises ScenarioError, and PlacementImpossible as the policy does."""
+    config = _config_of(loaded)
+    own = next((part for part in loaded.policies if part.key == PLACEMENT), None)
+    policy = own.create() if own is not None else placement_from(config.placement)
+    sim = Simulation(loaded.scenario.seed, 0)
+    datacenter = DataCenter(sim, loaded.scenario.cluster)
+    # Machines that an operation adds later are switched off.
+    operations.prepare(sim, datacenter, loaded.scenario.operations, roles(loaded.scenario))
+    machines = datacenter.machines
+    view = ClusterView(
+        names=tuple(machine.name for machine in machines),
+        rack=[machine.rack for machine in machines],
+        power_domain=[machine.power_domain for machine in machines],
+        capacity_bytes=[sum(disk.capacity_bytes for disk in machine.disks) for machine in machines],
+        disks=[len(machine.disks) for machine in machines],
+    )
+    view.alive[:] = [machine.up for machine in machines]
+    asked = config.survey or SurveyConfig()
+    work: Callable[[], Survey] = lambda: survey(  # noqa: E731
+        sim, made_layout(sim, view, policy, config)[0], policy, loaded.scenario.cluster, config, asked
+    )
+    try:
+        return work()
+    except ScenarioError:
+        raise
+    except Exception as error:
+        theirs = blamed(error, tuple(part.own for part in loaded.policies))
+        if theirs is None:
+            raise
+        raise theirs from error
+
+
+def warnings_of(found: Survey) -> tuple[str, ...]:
+    """Warnings that a planner needs before relying on a layout."""
+    words = []
+    if found.spare_racks <= 0:
+        words.append(
+            "no spare failure domain: there are as many racks as replicas or pieces, so after the loss of a rack no "
+            "chunk can have all of them on different racks"
+            if found.spare_racks == 0
+            else "fewer racks than replicas or pieces: they share racks, and the loss of a rack takes several of them"
+        )
+    elif found.spare_racks == 1:
+        words.append("one spare rack: after the loss of a rack no other may fail before the first is back")
+    if found.rack_lost.any_loss_ratio > 0:
+        words.append(f"the loss of one rack destroys {found.rack_lost.expected_chunks:,.0f} chunks on average")
+    return tuple(words)
+
+
+def cheapest(found: Sequence[Placed]) -> list[str]:
+    """The variants that no other is certainly cheaper than, the cheapest first."""
+    intervals = {}
+    for variant in found:
+        usd, margin = variant.survey.usd_per_usable_tb_year, variant.survey.capacity_margin_ratio
+        intervals[variant.label] = usd, usd * (1 - margin), usd * (1 + margin)
+    return lowest(intervals)
+
+
+def deciding_burst(found: Sequence[Placed]) -> int | None:
+    """The first burst size (servers) that all variants have and that can destroy data in any; None if there is none."""
+    risks = [{risk.failures: risk.any_loss_ratio for risk in variant.survey.bursts} for variant in found]
+    shared = (failures for failures in risks[0] if all(failures in by_size for by_size in risks))
+    return next((failures for failures in shared if any(by_size[failures] for by_size in risks)), None)
+
+
+def safest(found: Sequence[Placed], failures: int) -> list[str]:
+    """The variants that no other is certainly safer than in a burst of this size, the safest first."""
+    intervals = {}
+    for variant in found:
+        risk = variant.survey.burst_of(failures)
+        assert risk is not None
+        # Another seed gives another number of copysets: by two standard deviations of a Poisson count at most.
+        margin = 2 / math.sqrt(variant.survey.copysets)
+        intervals[variant.label] = risk.any_loss_ratio, risk.low * (1 - margin), risk.high * (1 + margin)
+    return lowest(intervals)
+
+
+def _own_label(loaded: Loaded) -> str:
+    assert loaded.scenario.pangu is not None
+    placement = loaded.scenario.pangu.placement
+    return placement if isinstance(placement, str) else str(placement.get("kind", placement))

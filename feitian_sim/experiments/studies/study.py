@@ -1,0 +1,322 @@
+"""Study: the plan of one scenario at all points of its axes, each with all its runs.
+
+The plan is written to ``plan.json`` before the first run, so that a killed study can be resumed from its folder alone.
+All points use the same random draws: there is one seed, and ``runs`` are its substreams (common random numbers).
+"""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from hashlib import blake2b
+from pathlib import Path
+from typing import Any, Literal, get_args
+
+from ruamel.yaml import YAML
+
+from feitian_sim.experiments.results.confinement import confined, text_file
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
+from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, load_stored
+from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.experiments.runs.task import Task
+from feitian_sim.kernel import EnvironmentRefusal, ScenarioError
+from feitian_sim.kernel.data_files import is_within
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.custom_parts import OwnPart
+from feitian_sim.scenario.resolved import resolved_overrides
+from feitian_sim.scenario.source.extends import read_extended
+from feitian_sim.scenario.source.overrides import key_path
+from feitian_sim.trust import NEEDS_TRUST, Trust, replaying, trust_level
+
+Axes = dict[str, tuple[str, ...]]
+Kind = Literal["sweep", "compare"]
+PLAN = "plan.json"
+#: The scenario as written, with ``extends`` merged in. A study is resumed from this copy.
+SOURCE = "scenario.source.yaml"
+#: Characters of a value in the name of a folder.
+_FOLDER_LENGTH_MAX = 80
+
+
+@dataclass(frozen=True, slots=True)
+class Point:
+    """Combination: a value for each axis, in the form of ``--set``."""
+
+    values: tuple[tuple[str, str], ...]
+
+    @property
+    def overrides(self) -> tuple[str, ...]:
+        """The values in the form ``key=value``."""
+        return tuple(f"{key}={value}" for key, value in self.values)
+
+    @property
+    def folder(self) -> str:
+        """Path under ``runs/``, with one level per axis."""
+        return "/".join(f"{key}={_safe(value)}" for key, value in self.values)
+
+    @property
+    def label(self) -> str:
+        """Name in tables and figures: its values; ``true`` and ``false`` with the name of their key."""
+        return ", ".join(
+            f"{key.rpartition('.')[2]}: {value}" if value in ("true", "false") else value for key, value in self.values
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class Study:
+    """A scenario, its axes and its options. ``seed`` and ``runs`` are None where the file's own values are used."""
+
+    kind: Kind
+    path: Path
+    overrides: tuple[str, ...]
+    axes: Axes
+    seed: int | None
+    runs: int | None
+    data: tuple[Path, ...]
+    base: Loaded
+    points: tuple[Point, ...]
+    #: Hash of everything that determines a run, for each point.
+    hashes: tuple[str, ...]
+    #: The user-defined classes of all points.
+    policies: tuple[OwnPart, ...]
+    #: The small input files of all points, by name.
+    inputs: Mapping[str, Path]
+    #: The names of all input files of all points.
+    input_names: tuple[str, ...]
+    #: The scenario file that the user named; ``path`` is its copy when the study is resumed.
+    origin: Path
+    #: For each point, the settings that turn the resolved scenario into that of the point.
+    resolved_overrides: tuple[tuple[str, ...], ...]
+    #: The point that the others of a comparison are compared with.
+    baseline: int = 0
+    #: Condition until which runs are added, as text; empty where their number is given.
+    until: str = ""
+
+    @property
+    def run_count(self) -> int:
+        """Runs of each point."""
+        return self.base.scenario.runs
+
+    @property
+    def todo(self) -> list[tuple[Point, int]]:
+        """Every run, by point, then by number."""
+        return [(point, run) for point in self.points for run in range(self.run_count)]
+
+    @property
+    def folder_name(self) -> str:
+        """The folder's name, the same for the same inputs; another seed, axes or files of any point give another."""
+        decides = (self.base.config_hash, list(self.axes.items()), self.hashes, self.baseline, self.until)
+        over = blake2b(repr(decides).encode(), digest_size=4).hexdigest()
+        return f"{self.base.label}{'-precision' if self.until else ''}-{over}-{self.kind}"
+
+    def tasks(self, folder: Path) -> dict[int, Task]:
+        """The tasks under a results folder, numbered in order."""
+        hashes = dict(zip(self.points, self.hashes, strict=True))
+        return {
+            number: Task(
+                self.path,
+                (*self.overrides, *point.overrides),
+                self.seed,
+                self.runs,
+                self.data,
+                hashes[point],
+                run,
+                confined(folder, "runs", point.folder),
+            )
+            for number, (point, run) in enumerate(self.todo)
+        }
+
+    def with_runs(self, runs: int) -> Study:
+        """Study with another number of runs; finished runs stay valid."""
+        scenario = self.base.scenario.model_copy(update={"runs": runs})
+        return replace(self, runs=runs, base=replace(self.base, scenario=scenario))
+
+    def write_source(self, folder: Path) -> None:
+        """Write the scenario and its small input files into the folder, so that resuming reads nothing outside it."""
+        writer = YAML(typ="safe", pure=True)
+        writer.sort_base_mapping_type_on_output = False  # type: ignore[assignment]
+        with text_file(folder, SOURCE) as file:
+            writer.dump(read_extended(self.path)[0].data, file)
+        copy_inputs(self.inputs, folder)
+
+    def write_plan(self, folder: Path) -> None:
+        """Write the plan into the folder."""
+        write_json(
+            folder / PLAN,
+            {
+                "schema_version": SCHEMA_VERSION,
+                "kind": self.kind,
+                "name": self.base.scenario.name,
+                "scenario_file": str(self.path),
+                "overrides": list(self.overrides),
+                "axes": {key: list(values) for key, values in self.axes.items()},
+                "seed": self.seed,
+                "runs": self.runs,
+                "runs_of_each": self.run_count,
+                "data": [str(path) for path in self.data],
+                "inputs": list(self.input_names),
+                "baseline": self.baseline,
+                "points": [
+                    {"axes": dict(point.values), "run_hash": known}
+                    for point, known in zip(self.points, self.hashes, strict=True)
+                ],
+            },
+        )
+
+
+def study_of(
+    kind: Kind,
+    path: str | Path,
+    overrides: Sequence[str],
+    axes: Axes,
+    seed: int | None,
+    runs: int | None,
+    data: Sequence[Path],
+    baseline: str | None = None,
+) -> Study:
+    """The study of a scenario over ``axes``, or over its own where none are given.
+
+    Raises ScenarioError for mistakes in the scenario at any point, before anything is run.
+    """
+    path = Path(path).absolute()
+    folders = tuple(Path(folder).absolute() for folder in data)
+    base = load(path, overrides, seed, runs, folders)
+    base = replace(base, inputs_then=base.inputs)
+    # A worker, or ``feitian resume``, may start in another folder.
+    folders = tuple(folder.absolute() for folder in base.data_dirs if folder.is_dir())
+    over = axes_of(base, axes)
+    points = points_of(over)
+    _check_folders(over)
+    loaded = [load(path, (*overrides, *point.overrides), seed, runs, folders) for point in points]
+    stored = base.resolved_data()
+    return Study(
+        kind,
+        path,
+        tuple(overrides),
+        over,
+        seed,
+        runs,
+        folders,
+        base,
+        tuple(points),
+        hashes=tuple(one.run_hash for one in loaded),
+        policies=tuple({part.reference: part for one in (base, *loaded) for part in one.policies}.values()),
+        inputs={name: file for variant in (base, *loaded) for name, file in variant.portable_inputs.items()},
+        input_names=tuple(sorted({name for variant in (base, *loaded) for name in variant.inputs})),
+        origin=path,
+        resolved_overrides=tuple(resolved_overrides(stored, one.scenario) for one in loaded),
+        baseline=_position(points, baseline),
+    )
+
+
+@replaying()
+def planned(folder: Path) -> Study:
+    """The study whose plan is in a folder, loaded from the copy of its scenario there.
+
+    The original file, which the plan names, is used instead only at ``Trust.ALL``. Raises EnvironmentRefusal when the
+    scenario has changed, and ScenarioProblems when it needs ``--trust``.
+    """
+    plan = read_plan(folder)
+    axes = {key: tuple(values) for key, values in plan["axes"].items()}
+    origin, path = Path(plan["scenario_file"]), folder.absolute() / SOURCE
+    recorded = [origin.parent, *map(Path, plan["data"])]
+    if trust_level() is Trust.ALL and origin.is_file():
+        path, data = origin, tuple(recorded[1:])
+    elif path.is_file() and is_within(path, folder):
+        data = input_dirs(path.parent, recorded)
+        # List everything that needs trust at once; study_of stops at the first point with a problem.
+        points = [plan["overrides"], *([*plan["overrides"], *point.overrides] for point in points_of(axes))]
+        load_stored(path, points, plan["seed"], recorded, plan.get("inputs", ()))
+    elif origin.is_file():
+        raise EnvironmentRefusal(f"{folder} has no {SOURCE}, and {origin} is outside the folder: {NEEDS_TRUST}")
+    else:
+        raise EnvironmentRefusal(
+            f"{folder}: its scenario file {origin} is missing: restore it, or start again with feitian {plan['kind']}"
+        )
+    study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data)
+    if [one["run_hash"] for one in plan["points"]] != list(study.hashes):
+        raise EnvironmentRefusal(
+            f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
+            f"again with feitian {plan['kind']}"
+        )
+    return replace(study, baseline=plan["baseline"], origin=origin)
+
+
+def read_plan(folder: Path) -> dict[str, Any]:
+    """The plan in a folder. Raises EnvironmentRefusal."""
+    try:
+        plan = json.loads((folder / PLAN).read_text(encoding="utf-8"))
+    except FileNotFoundError:
+        raise EnvironmentRefusal(f"{folder} is not the folder of a sweep or a comparison: it has no {PLAN}") from None
+    except (OSError, ValueError) as error:
+        raise EnvironmentRefusal(f"{folder / PLAN} cannot be read: {error}") from None
+    if not isinstance(plan, dict) or plan.get("kind") not in get_args(Kind):
+        raise EnvironmentRefusal(f"{folder / PLAN} is not the plan of a sweep or a comparison")
+    return plan
+
+
+def axes_of(loaded: Loaded, given: Axes) -> Axes:
+    """The axes to use: those given, or the scenario's own. Raises ScenarioError when there are none.
+
+    A key that ``--set`` gave one value keeps only that value on the scenario's own axis.
+    """
+    settings = (override.partition("=") for override in loaded.overrides)
+    fixed = {key_path(key): (value.strip(),) for key, _, value in settings}
+    own = {
+        key: fixed.get(key_path(key)) or tuple(said(value) for value in values)
+        for key, values in loaded.scenario.sweep.items()
+    }
+    axes = given or own
+    if not axes:
+        raise ScenarioError(
+            f"{loaded.path}: nothing to vary: give an axis, as in --set pangu.placement=random,copyset, or write one "
+            "under sweep:"
+        )
+    return axes
+
+
+def points_of(axes: Mapping[str, Sequence[str]]) -> list[Point]:
+    """All combinations, the last axis fastest."""
+    named = [[(key, value) for value in values] for key, values in axes.items()]
+    return [Point(combination) for combination in itertools.product(*named)]
+
+
+def _check_folders(axes: Axes) -> None:
+    """Raises ScenarioError if the runs of two different values would be stored in the same folder."""
+    for key, values in axes.items():
+        by_folder: dict[str, str] = {}
+        for value in values:
+            if (other := by_folder.setdefault(_safe(value), value)) != value:
+                raise ScenarioError(
+                    f"the values {other!r} and {value!r} of the axis {key} would share the folder {_safe(value)!r}: "
+                    "write one of them differently"
+                )
+
+
+def _position(points: Sequence[Point], label: str | None) -> int:
+    if label is None:
+        return 0
+    labels = [point.label for point in points]
+    if label not in labels:
+        raise ScenarioError(f"there is no variant {label!r}: the baseline must be one of {'; '.join(labels)}")
+    return labels.index(label)
+
+
+def said(value: Any) -> str:
+    """A value of an axis in the form of ``--set``."""
+    if isinstance(value, bool):
+        return "true" if value else "false"
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{key}: {said(inner)}" for key, inner in value.items()) + "}"
+    return str(value)
+
+
+def _safe(value: str) -> str:
+    """A value as part of a path; a long one is cut and ends with its hash."""
+    kept = "".join(letter if letter.isalnum() or letter in "-_.:=, " else "_" for letter in value)
+    if len(kept) > _FOLDER_LENGTH_MAX:
+        suffix = f"-{blake2b(value.encode(), digest_size=4).hexdigest()}"
+        kept = kept[: _FOLDER_LENGTH_MAX - len(suffix)] + suffix
+    return kept.replace(os.sep, "_")

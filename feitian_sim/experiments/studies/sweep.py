@@ -1,0 +1,429 @@
+"""``feitian sweep``: runs one scenario at all combinations of the values on its axes.
+
+Every run is a task of its own, in this process or in others, with the same results. A failed run does not stop the
+others: it is listed, and the sweep reports it at the end. Finished runs are kept whatever happens to the sweep, and
+:func:`resume` continues from them.
+"""
+
+from __future__ import annotations
+
+import fnmatch
+import os
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from time import monotonic
+from typing import Any
+
+from feitian_sim.experiments.results import summary as summaries
+from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
+from feitian_sim.experiments.results.drawings import keep_drawings
+from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, Began, RunRecord, document, file_hashes, total_digest
+from feitian_sim.experiments.results.store import Building, building, refusing
+from feitian_sim.experiments.results.summary import write_json
+from feitian_sim.experiments.runs.executors import Engine, HereEngine
+from feitian_sim.experiments.runs.run import copy_own_classes
+from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinished
+from feitian_sim.experiments.runs.task import Outcome
+from feitian_sim.experiments.studies.asked import asked
+from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
+from feitian_sim.experiments.studies.goals import value_names
+from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
+from feitian_sim.experiments.validation.validate import reference_of
+from feitian_sim.kernel import SECOND, EnvironmentRefusal
+from feitian_sim.kernel.units import parse_numbers
+from feitian_sim.scenario.metrics import declared, library
+from feitian_sim.scenario.model import ExpectedFailure
+from feitian_sim.trust import replaying
+
+#: Draws the figures of a sweep's folder into it; returns the files written. Passed in from the layer above.
+Render = Callable[[Path], list[Path]]
+
+
+@dataclass(frozen=True, slots=True)
+class Told:
+    """Progress of a study: finished runs, all runs, and the expected wall seconds for the rest."""
+
+    done: int
+    runs: int
+    left_s: float
+
+
+Listener = Callable[[Told], None]
+
+
+@dataclass(frozen=True, slots=True)
+class SweepOptions:
+    """Options of a sweep in addition to the scenario."""
+
+    overrides: tuple[str, ...] = ()
+    axes: Axes = field(default_factory=dict)
+    seed: int | None = None
+    runs: int | None = None
+    engine: Engine = field(default_factory=HereEngine)
+    output: Path = Path("results")
+    data: Path | None = None
+    fail_fast: bool = False
+    render: Render | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Failed:
+    """A run that failed, and why."""
+
+    point: Point
+    run: int
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Broken:
+    """An expectation that did not hold in a run; ``declared``: the entry of ``expected_failures`` that covers it."""
+
+    point: Point
+    run: int
+    expectation: str
+    declared: ExpectedFailure | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Found:
+    """The results of the runs, by point, then by run; the digest is over the finished ones."""
+
+    records: tuple[tuple[Point, RunRecord], ...]
+    failed: tuple[Failed, ...]
+    digest: str
+
+    @property
+    def by_point(self) -> dict[Point, list[RunRecord]]:
+        """The finished runs of each point that has any."""
+        by_point: dict[Point, list[RunRecord]] = {}
+        for point, record in self.records:
+            by_point.setdefault(point, []).append(record)
+        return by_point
+
+
+@dataclass(frozen=True, slots=True)
+class Swept:
+    """A finished sweep."""
+
+    study: Study
+    found: Found
+    directory: Path
+    figures: tuple[Path, ...]
+    broken: tuple[Broken, ...]
+
+    @property
+    def held(self) -> bool:
+        """Whether every expectation held, apart from those that the scenario declares as expected failures."""
+        return all(failure.declared is not None for failure in self.broken)
+
+    @property
+    def name(self) -> str:
+        """Name of the scenario."""
+        return self.study.base.scenario.name
+
+    @property
+    def seed(self) -> int:
+        """Seed of all random draws."""
+        return self.study.base.scenario.seed
+
+    @property
+    def axes(self) -> tuple[str, ...]:
+        """The keys that are varied."""
+        return tuple(self.study.axes)
+
+    @property
+    def shown(self) -> tuple[str, ...]:
+        """The metrics that the table and the figure show, in order."""
+        return shown_of(self.study, self.found)
+
+    @property
+    def records(self) -> tuple[tuple[Point, RunRecord], ...]:
+        """The finished runs."""
+        return self.found.records
+
+    @property
+    def failed(self) -> tuple[Failed, ...]:
+        """The runs that failed."""
+        return self.found.failed
+
+    @property
+    def digest(self) -> str:
+        """The digest over all finished runs, in order."""
+        return self.found.digest
+
+
+def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
+    """Run the scenario at ``path`` over its axes and store the results.
+
+    Raises ScenarioError for mistakes in the scenario at any point, before anything is run.
+    """
+    data = (options.data,) if options.data else ()
+    study = study_of("sweep", path, options.overrides, options.axes, options.seed, options.runs, data)
+    began = Began.now()
+    with study_folder(options.output, study) as folder:
+        outcomes = carried_out(study, folder, options, began, listener)
+        return complete(study, folder, outcomes, began, options.render)
+
+
+@replaying()
+def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
+    """Carry out the missing runs of the sweep in, or beside, ``directory``.
+
+    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its
+    scenario names code or outside files, unless the level is ``Trust.ALL``.
+    """
+    root, name, present = unfinished(Path(directory))
+    study = planned(present)
+    began = Began.now()
+    with building(root, name, take_up=True, keeping=True) as folder:
+        if present != folder.path and study.path.parent == present:
+            # The folder has moved, and the copy of the scenario with it.
+            study = planned(folder.path)
+        outcomes = carried_out(study, folder, options, began, listener)
+        return complete(study, folder, outcomes, began, options.render)
+
+
+def unfinished(directory: Path) -> tuple[Path, str, Path]:
+    """Root and name of the result that ``directory`` is or will be, and the folder that has most of it now."""
+    # The user may name a link to the folder; the names that are derived from it must not be links.
+    directory = Path(os.path.realpath(directory)) if directory.is_symlink() else directory.absolute()
+    name = directory.name.removesuffix(".interrupted")
+    if name.startswith(".") and name.endswith(".partial"):
+        name = name.removesuffix(".partial")[1:]
+    final = directory.with_name(name)
+    made = Building(final)
+    for present in (made.path, made.interrupted, final):
+        if present.is_dir():
+            return directory.parent, name, check_tree(present)
+    # A shell finds no match for results/NAME-*-sweep while the result is incomplete, and passes the pattern unchanged.
+    matching = fnmatch.filter(stopped_in(directory.parent), name)
+    if len(matching) > 1:
+        raise EnvironmentRefusal(f"{directory}: several were stopped: name one of them: {', '.join(matching)}")
+    if matching:
+        return unfinished(directory.with_name(matching[0]))
+    raise EnvironmentRefusal(
+        f"{directory}: there is no such results folder, and no stopped sweep or comparison of that name"
+    )
+
+
+def stopped_in(root: Path) -> list[str]:
+    """Names of the sweeps and comparisons under ``root`` that were killed or interrupted."""
+    left = [path.parent.name for pattern in (".*.partial", "*.interrupted") for path in root.glob(f"{pattern}/{PLAN}")]
+    return sorted({name.removesuffix(".interrupted").removesuffix(".partial").removeprefix(".") for name in left})
+
+
+@contextmanager
+def study_folder(output: Path, study: Study) -> Iterator[Building]:
+    """The folder of a new study, with its plan."""
+    with building(output, study.folder_name, keeping=True) as folder:
+        with refusing(folder.final):
+            copy_own_classes(study.policies, folder.path)
+            study.write_source(folder.path)
+            study.write_plan(folder.path)
+        yield folder
+
+
+def carried_out(
+    study: Study,
+    folder: Building,
+    options: SweepOptions,
+    began: Began,
+    listener: Listener | None,
+) -> dict[int, Outcome]:
+    """Run the tasks of a study and return the outcomes by number; finished runs are read from the folder.
+
+    An interruption keeps the finished runs in a folder that cannot be taken for a complete result.
+    """
+    tasks = study.tasks(folder.path)
+    read = {number: read_record(task.run_folder) for number, task in tasks.items()}
+    outcomes: dict[int, Outcome] = {number: record for number, record in read.items() if record is not None}
+    missing = {number: task for number, task in tasks.items() if number not in outcomes}
+    for task in missing.values():
+        remove(folder.path, task.run_folder.relative_to(folder.path).as_posix())
+    began_s, at_first = monotonic(), len(outcomes)
+    try:
+        for number, outcome in options.engine.outcomes(missing):
+            outcomes[number] = outcome
+            if listener is not None:
+                pace_s = (monotonic() - began_s) / (len(outcomes) - at_first)
+                listener(Told(len(outcomes), len(tasks), pace_s * (len(tasks) - len(outcomes))))
+            if options.fail_fast and isinstance(outcome, str):
+                break
+    except KeyboardInterrupt as error:
+        _keep(study, folder, found_of(study, outcomes), began, error)
+        raise
+    return outcomes
+
+
+def complete(
+    study: Study, folder: Building, outcomes: Mapping[int, Outcome], began: Began, render: Render | None
+) -> Swept:
+    """Write the results over all runs, and move the folder into place."""
+    found = found_of(study, outcomes)
+    remove_unfinished(folder.path)
+    figures = _write(study, folder, found, began, "incomplete" if found.failed else "finished", render)
+    folder.commit()
+    moved = tuple(folder.final / figure.relative_to(folder.path) for figure in figures)
+    return Swept(study, found, folder.final, moved, _broken(study, found))
+
+
+def found_of(study: Study, outcomes: Mapping[int, Outcome]) -> Found:
+    """The outcomes in the order of the tasks, separated into finished and failed runs."""
+    todo = study.todo
+    ordered = sorted(outcomes.items())
+    records = tuple((todo[n][0], got) for n, got in ordered if isinstance(got, RunRecord))
+    failed = tuple(Failed(*todo[n], got) for n, got in ordered if isinstance(got, str))
+    return Found(records, failed, total_digest([record.digest for _, record in records]))
+
+
+def shown_of(study: Study, found: Found) -> tuple[str, ...]:
+    """The metrics that the table and the figure of a study show, in order."""
+    expected = [*value_names(study.base.scenario.show, library()), *(rule.metric for rule in study.base.expectations)]
+    return asked(expected, study.axes, declared(), [record for _, record in found.records])
+
+
+def _broken(study: Study, found: Found) -> tuple[Broken, ...]:
+    return tuple(
+        Broken(point, record.run, verdict.text, _declared(study, point, verdict.metric))
+        for point, record in found.records
+        for verdict in summaries.judged(study.base.expectations, [record])
+        if not verdict.held
+    )
+
+
+def _declared(study: Study, point: Point, metric: str) -> ExpectedFailure | None:
+    for failure in study.base.scenario.expected_failures:
+        if failure.metric == metric and all((key, said(value)) in point.values for key, value in failure.variant.items()):
+            return failure
+    return None
+
+
+def _keep(study: Study, folder: Building, found: Found, began: Began, error: KeyboardInterrupt) -> None:
+    """Keep the finished runs of an interrupted sweep in a folder that cannot be taken for a complete result."""
+    if not found.records:
+        error.add_note("no run was finished, nothing was kept")
+        return
+    remove_unfinished(folder.path)
+    _write(study, folder, found, began, "interrupted", None)
+    kept = folder.keep_interrupted()
+    error.add_note(
+        f"{len(found.records)} of {len(study.todo)} runs were finished and are kept in {kept}; "
+        f"continue with feitian resume {kept}"
+    )
+
+
+def _write(study: Study, folder: Building, found: Found, began: Began, status: str, render: Render | None) -> list[Path]:
+    """Write the results over all runs; returns the figures."""
+    base, axes, records = study.base, study.axes, found.records
+    metrics = tuple(library())
+    units = summaries.units_of(metrics)
+    columns = {key: _column(key, values) for key, values in axes.items()}
+    headers = [header for header, _ in columns.values()]
+    values = [tuple(columns[key][1][value] for key, value in point.values) for point, _ in records]
+    with refusing(folder.final):
+        write_file(folder.path, "scenario.resolved.yaml", base.resolved_yaml())
+        summaries.write_csv(folder.path / "summary.csv", [record for _, record in records], units, headers, values)
+        summary = _summary(study, found, units)
+        if render is None:
+            keep_drawings(folder, summary)
+        write_json(folder.path / "summary.json", summary)
+        if study.kind == "compare" and records:
+            _write_comparison(folder.path, compared(study, found), summaries.definitions_of(metrics))
+        figures = render(folder.path) if render else []
+        about = {
+            "name": base.scenario.name,
+            "config_hash": base.config_hash,
+            "inputs": dict(base.inputs),
+            "scenario_file": str(study.origin),
+            "base_dir": str(study.origin.parent),
+            "data_dirs": [str(path.absolute()) for path in base.data_dirs if path.is_dir()],
+            "seed": base.scenario.seed,
+            "runs": base.scenario.runs,
+            "axes": {key: list(given) for key, given in axes.items()},
+            "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
+            "cpu_seconds_of_points": [{**dict(point.values), "cpu_seconds": one.cpu_seconds} for point, one in records],
+            "sim_duration_s": base.scenario.duration / SECOND,
+        }
+        written = document(status=status, began=began, records=[record for _, record in records], **about)
+        written["files"] = file_hashes(folder.path)
+        write_json(folder.path / "manifest.json", written)
+    return figures
+
+
+#: Ending of a column's name for each unit, as in metrics.
+_ENDINGS = {"": "", "s": "_s", "B": "_bytes", "B/s": "_bytes_per_s", "1/s": "_per_s", "ratio": "_ratio"}
+
+
+def _column(key: str, values: Sequence[str]) -> tuple[str, Mapping[str, str]]:
+    """Header of an axis in the tidy table, and its cell for each value: ``30s`` is 30 in a column ending in ``_s``."""
+    numbers = parse_numbers(values)
+    if numbers is None:
+        return key, {value: value for value in values}
+    unit, found = numbers
+    cells = {value: str(summaries.plain(number)) for value, number in zip(values, found, strict=True)}
+    return key + _ENDINGS[unit], cells
+
+
+def compared(study: Study, found: Found) -> Comparison:
+    """The comparison of a study's finished runs."""
+    labelled = [(point.label, record) for point, record in found.records]
+    labels = [point.label for point in study.points]
+    units = summaries.units_of(tuple(library()))
+    return replace(
+        comparison_of(labelled, labels, labels[study.baseline], units, _published(study)),
+        verdicts={point.label: verdicts for point, verdicts in verdicts_of(study, found).items()},
+        question=study.base.scenario.question or "",
+        show=study.base.scenario.show,
+        axes=tuple(study.axes),
+    )
+
+
+def verdicts_of(study: Study, found: Found) -> dict[Point, tuple[summaries.Verdict, ...]]:
+    """The result of each expectation at each point that has finished runs."""
+    return {point: summaries.judged(study.base.expectations, records) for point, records in found.by_point.items()}
+
+
+def _published(study: Study) -> dict[str, Reference]:
+    """The numbers of the scenario's ``validation:`` for the variants as the file has them, by metric."""
+    validation = study.base.scenario.validation
+    found: dict[str, Reference] = {}
+    if validation is None or study.overrides:
+        return found
+    labels = {frozenset(point.values): point.label for point in study.points}
+    for one in validation.quantities:
+        label = labels.get(frozenset((key, said(value)) for key, value in one.given.items()))
+        if label is not None and one.metric is not None and one.more_than is None:
+            found.setdefault(one.metric, Reference(one.quantity, {})).values[label] = reference_of(study.path, one)
+    return found
+
+
+def _write_comparison(folder: Path, comparison: Comparison, definitions: Mapping[str, str]) -> None:
+    write_json(folder / "comparison.json", comparison.document(definitions))
+    comparison.write_csv(folder / "comparison.csv")
+
+
+def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any]:
+    base, axes = study.base, study.axes
+    return {
+        "schema_version": SCHEMA_VERSION,
+        "scenario": base.scenario.name,
+        "seed": base.scenario.seed,
+        "runs": base.scenario.runs,
+        "digest": found.digest,
+        "axes": {key: list(values) for key, values in axes.items()},
+        "shown": list(shown_of(study, found)),
+        "points": [
+            {
+                "axes": dict(point.values),
+                "events": [record.events for record in records],
+                "digests": [record.digest for record in records],
+                "metrics": [summaries.metric_row(one) for one in summaries.estimates(records, units)],
+                "expectations": [summaries.expectation_row(one) for one in summaries.judged(base.expectations, records)],
+            }
+            for point, records in found.by_point.items()
+        ],
+        "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in found.failed],
+    }

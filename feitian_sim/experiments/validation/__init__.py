@@ -1,0 +1,1 @@
+"""Comparison of simulated results with published ones."""

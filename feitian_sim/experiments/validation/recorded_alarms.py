@@ -1,0 +1,89 @@
+"""Alarms on recorded series: a rule of the scenario sees a published series sample by sample, as if machines reported it.
+
+The labels of the series say when there really was a fault. Each sample is counted by whether an alarm fires then, and
+whether there is a fault.
+"""
+
+from __future__ import annotations
+
+import csv
+import json
+from datetime import datetime
+from pathlib import Path
+
+import numpy as np
+
+from feitian_sim.kernel import SECOND, ScenarioError
+from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
+from feitian_sim.runtime.lint import suggestion
+from feitian_sim.scenario import Loaded
+from feitian_sim.scenario.validation_config import RecordedSeries
+from feitian_sim.shennong.alarms import AlarmBook
+from feitian_sim.shennong.config import ShennongConfig
+from feitian_sim.shennong.rules import rules_in_force
+from feitian_sim.shennong.rules.rule import Rule, Seen, Subjects
+
+_WHAT = "It is a recorded series of this validation, or its labels"
+
+
+def counted_samples(loaded: Loaded, series: RecordedSeries) -> dict[str, int]:
+    """The number of samples for each value of ``series.count``. Raises ScenarioError, MissingDataError."""
+    file, labels = (
+        find_data_file(name, loaded.base_dir, loaded.data_dirs, _WHAT) for name in (series.file, series.labels)
+    )
+    times, values = _samples(file)
+    windows = _windows(labels, file.name)
+    is_faulty = [any(first <= time <= last for first, last in windows) for time in times]
+    fires = _fires(_rule(loaded, series.rule), times, values)
+    pairs = list(zip(fires, is_faulty, strict=True))[int(series.learn * len(times)) :]
+    return {
+        "true-alarms": pairs.count((True, True)),
+        "false-alarms": pairs.count((True, False)),
+        "missed": pairs.count((False, True)),
+        "quiet": pairs.count((False, False)),
+    }
+
+
+def _rule(loaded: Loaded, name: str) -> Rule:
+    config = loaded.scenario.shennong or ShennongConfig()
+    own = {part.key: part for part in loaded.policies}
+    found = rules_in_force(config.rules, lambda key: own[key].create(), config.rule_set)
+    rules = {rule.name: rule for rule in found}
+    if name not in rules:
+        raise ScenarioError(f"{loaded.path}: validation: shennong.rules has no rule {name!r}{suggestion(name, rules)}")
+    return rules[name]
+
+
+def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
+    """For each sample, whether the alarm fires when it has been judged."""
+    book, one = AlarmBook([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
+    found = []
+    for time, value in zip(times, values, strict=True):
+        now_ns = int((time - times[0]).total_seconds() + 1) * SECOND
+        columns = tuple(np.array([value]) for _ in rule.figures)
+        book.evaluate(now_ns, {rule.name: Seen(now_ns, one, columns, np.array([now_ns]))})
+        found.append(bool(book.firing))
+    return found
+
+
+def _samples(file: Path) -> tuple[list[datetime], list[float]]:
+    with open_text(file) as text:
+        reader = csv.DictReader(text)
+        check_columns(file, 1, reader.fieldnames or (), ("timestamp", "value"))
+        try:
+            rows = [(datetime.fromisoformat(row["timestamp"]), float(row["value"])) for row in reader]
+        except (TypeError, ValueError) as error:
+            raise ScenarioError(f"{file}:{reader.line_num}: {error}") from None
+    return [time for time, _ in rows], [value for _, value in rows]
+
+
+def _windows(labels: Path, name: str) -> list[tuple[datetime, datetime]]:
+    """The first and the last instant of each fault."""
+    with open_text(labels) as text:
+        try:
+            by_series = {key: windows for key, windows in json.load(text).items() if key.endswith(name)}
+            (windows,) = by_series.values()
+            return [(datetime.fromisoformat(first), datetime.fromisoformat(last)) for first, last in windows]
+        except (AttributeError, TypeError, ValueError) as error:
+            message = f"must have one key that ends in {name}, with a list of [first, last] instants: {error}"
+            raise ScenarioError(f"{labels}: {message}") from None

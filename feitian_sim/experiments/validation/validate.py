@@ -1,0 +1,355 @@
+"""``feitian validate``: compares simulated results with published ones.
+
+Every scenario under ``scenarios/validation`` has a ``validation:`` section. It is run like any other, without writing
+results, and each of its quantities is compared with the published number or the closed form.
+"""
+
+from __future__ import annotations
+
+import csv
+import math
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.experiments.results.statistics import interval, mean
+from feitian_sim.experiments.results.summary import plain
+from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
+from feitian_sim.experiments.runs.single_run import Done, run_once
+from feitian_sim.experiments.validation.recorded_alarms import counted_samples
+from feitian_sim.kernel import SECOND, MissingDataError, ScenarioError
+from feitian_sim.kernel.data_files import check_columns, find_data_file, open_text
+from feitian_sim.kernel.metric import AtLeast, Tables, most
+from feitian_sim.kernel.units import parse_value
+from feitian_sim.scenario import Loaded, load
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.validation_config import DurabilityEstimate, Published, TableOracle, ValidationConfig
+
+#: Changes to the scenario file, in the form of ``--set``.
+Variant = tuple[str, ...]
+Warn = Callable[[str], object]
+FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
+_NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
+
+
+@dataclass(frozen=True, slots=True)
+class Validated:
+    """Quantity: published and simulated in ``unit``; ``tolerance`` is the largest allowed difference.
+
+    Where the simulated value is a ``bound`` ("lower"), it must only not exceed the published one. ``left_out``: why
+    nothing was simulated.
+    """
+
+    name: str
+    quantity: str
+    published: float
+    simulated: float | None
+    unit: str
+    tolerance: float | None
+    calibrated: bool
+    source: str
+    #: Whether the value is within its tolerance.
+    ok: bool
+    known_gap: str | None
+    bound: str | None = None
+    left_out: str | None = None
+    #: The method of an estimate of durability; or why the method refused to give it.
+    method: str | None = None
+    #: Why the model cannot express the quantity.
+    not_expressed: str | None = None
+    #: The simulated value at which the known gap was accepted.
+    accepted: float | None = None
+
+    @property
+    def as_expected(self) -> bool:
+        """Within its tolerance, or within its known gap; nothing is expected of a quantity that was not simulated."""
+        if self.left_out is not None or self.not_expressed is not None:
+            return True
+        if self.accepted is None:
+            return self.ok
+        if self.ok or self.simulated is None:
+            return False
+        max_distance = abs(self.accepted - self.published) + (self.tolerance or 0.0)
+        return all(abs(value - self.published) <= max_distance for value in (self.simulated, most(self.simulated)))
+
+    @property
+    def verdict(self) -> str:
+        """``ok``, ``gap``, ``FAILED``, ``left out`` or ``not expressed``."""
+        if self.not_expressed is not None:
+            return "not expressed"
+        if self.left_out is not None:
+            return LEFT_OUT
+        if not self.as_expected:
+            return FAILED
+        return "ok" if self.ok else GAP
+
+    def document(self) -> dict[str, Any]:
+        """For a JSON document."""
+        return {
+            "name": self.name,
+            "quantity": self.quantity,
+            "published": plain(self.published),
+            "simulated": None if self.simulated is None else plain(self.simulated),
+            "unit": self.unit,
+            "tolerance": None if self.tolerance is None else plain(self.tolerance),
+            "calibrated": self.calibrated,
+            "source": self.source,
+            "ok": self.ok if self.not_expressed is None else None,
+            **({} if self.method is None else {"method": self.method}),
+            **({} if self.not_expressed is None else {"not_expressed": self.not_expressed}),
+            **({"at_least": True} if isinstance(self.simulated, AtLeast) else {}),
+            **({} if self.bound is None else {"bound": self.bound}),
+            **({} if self.known_gap is None else {"known_gap": self.known_gap, "accepted": self.accepted}),
+            **({} if self.left_out is None else {"left_out": self.left_out}),
+        }
+
+
+def validate(
+    path: Path, *, quick: bool, data: tuple[Path, ...], listener: Listener | None, warn: Warn = lambda _: None
+) -> list[Validated]:
+    """Run one validation scenario; empty when it is left out because it is not quick.
+
+    If a published file that it needs is missing, every quantity is left out, with the reason. ``warn`` is called with
+    each warning of the scenario's variants and of their runs.
+    """
+    loaded = load(path, data=data)
+    validation = loaded.scenario.validation
+    if validation is None:
+        raise ScenarioError(f"{path}: a validation scenario needs a section validation: with the published numbers")
+    if quick and not validation.quick:
+        return []
+    for published in validation.quantities:
+        # A number that cannot be read is reported before the simulation, not after it.
+        reference_of(path, published)
+        _accepted(path, published)
+    try:
+        rows = _compared_with_published(loaded, validation, data, listener, warn)
+    except MissingDataError as error:
+        return left_out_rows(loaded, str(error))
+    return rows + _not_expressed(loaded, validation)
+
+
+def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
+    """The rows of a validation scenario that is not run, each with the reason."""
+    validation = loaded.scenario.validation
+    assert validation is not None, loaded.path
+    rows = [_validated(loaded, published, [], left_out=reason) for published in validation.quantities]
+    return rows + _not_expressed(loaded, validation)
+
+
+def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
+    return [
+        Validated(
+            loaded.scenario.name, one.quantity, one.published, None, "", None, False, validation.source, False, None,
+            not_expressed=one.reason,
+        )
+        for one in validation.not_expressed
+    ]  # fmt: skip
+
+
+def _compared_with_published(
+    loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...], listener: Listener | None, warn: Warn
+) -> list[Validated]:
+    # A missing solution is reported before the simulation, too.
+    oracles = {
+        place: _oracle(loaded, published.table)
+        for place, published in enumerate(validation.quantities)
+        if published.table is not None
+    }
+    estimated = _estimated(loaded, validation, data)
+    measured = [published for published in validation.quantities if published.estimate is None]
+    variants = dict.fromkeys(variant for published in measured for variant in _variants(published))
+    experiments = [(given, load(loaded.path, overrides=given, data=data)) for given in variants]
+    # For each variant, the values of the quantities that need it, by position.
+    values: dict[Variant, dict[int, list[float]]] = {}
+    for number, (given, variant) in enumerate(experiments):
+        reporter = ProgressReporter(
+            listener, variant.scenario.runs * len(experiments), variant.scenario.duration / SECOND
+        )
+        first = number * variant.scenario.runs
+        runs = [run_once(variant, run, reporter, first + run) for run in range(variant.scenario.runs)]
+        for warning in (*map(str, variant.warnings), *(warning for run in runs for warning in run.record.warnings)):
+            warn(warning)
+        values[given] = {
+            place: _simulated(variant, published, runs, oracles.get(place, {}))
+            for place, published in enumerate(validation.quantities)
+            if given in _variants(published) and place not in estimated
+        }
+    return [
+        estimated.get(place)
+        or _validated(loaded, published, _compared(published, [values[given][place] for given in _variants(published)]))
+        for place, published in enumerate(validation.quantities)
+    ]
+
+
+def _estimated(loaded: Loaded, validation: ValidationConfig, data: tuple[Path, ...]) -> dict[int, Validated]:
+    """The quantities that are estimates of durability, by position."""
+    asked: dict[Variant, dict[int, DurabilityEstimate]] = {}
+    for place, published in enumerate(validation.quantities):
+        if published.estimate is not None:
+            asked.setdefault(_variants(published)[0], {})[place] = published.estimate
+    if not asked:
+        return {}
+    from feitian_sim.experiments.durability.published import Estimator
+
+    estimator, rows = Estimator(), {}
+    for given, wanted in asked.items():
+        # The variants do without this section, which may have hundreds of rows to check each time.
+        variant = load(loaded.path, overrides=(*given, "validation=null"), data=data)
+        for place, found in zip(wanted, estimator.estimates(variant, list(wanted.values())), strict=True):
+            published = validation.quantities[place]
+            values = [] if found.amount is None else [found.amount.value]
+            error = 0.0 if found.amount is None else found.amount.error_towards(reference_of(loaded.path, published))
+            rows[place] = replace(_validated(loaded, published, values, error=error), method=found.method)
+    return rows
+
+
+def _rounding(published: Published, reference: float) -> float:
+    """Half a unit of the last digit of the published number, in the unit of the metric."""
+    number = re.match(r"[0-9.]+", published.published)
+    if number is None or not float(number[0]):
+        return 0.0
+    decimals = len(number[0].partition(".")[2])
+    # No less than the rounding of sums of many floats.
+    return abs(reference) * max(float(f"0.5e-{decimals}") / float(number[0]), 1e-9)
+
+
+def _variants(published: Published) -> list[Variant]:
+    """Variants of the scenario: the one that is measured, and the one that it is compared with, if any."""
+    compared = () if published.more_than is None else (published.more_than,)
+    return [tuple(f"{key}={value}" for key, value in given.items()) for given in (published.given, *compared)]
+
+
+def _compared(published: Published, values: list[list[float]]) -> list[float]:
+    """For each run, the difference between the measured value and the one that it is compared with."""
+    measured, *others = values
+    if not others:
+        return measured
+    if len(measured) != len(others[0]):
+        # A run lacks the value.
+        return []
+    return [_more(one, other, published.is_share) for one, other in zip(measured, others[0], strict=True)]
+
+
+def _more(one: float, other: float, is_share: bool) -> float:
+    """The excess of ``one`` over ``other``; a lower bound if either of them is one."""
+    least, greatest = (
+        (high / low - 1 if low else math.inf) if is_share else high - low
+        for high, low in ((float(one), most(other)), (most(one), float(other)))
+    )
+    return least if least == greatest else AtLeast(least, greatest)
+
+
+def _validated(
+    loaded: Loaded, published: Published, values: list[float], left_out: str | None = None, error: float = 0.0
+) -> Validated:
+    unit = _unit(published)
+    reference = reference_of(loaded.path, published)
+    simulated = mean(values) if values else None
+    allowed = _allowed(published, reference, unit, values)
+    if published.tolerance.standard_errors is not None:
+        allowed = published.tolerance.standard_errors * error + _rounding(published, reference)
+    bound = published.tolerance.bound
+    # If the simulated value is a lower bound, all possible values must agree.
+    ok = simulated is not None and all(
+        value <= reference if bound else allowed is not None and abs(value - reference) <= allowed
+        for value in (float(simulated), most(simulated))
+    )
+    return Validated(
+        name=loaded.scenario.name,
+        quantity=published.quantity,
+        published=reference,
+        simulated=simulated,
+        unit=unit,
+        tolerance=allowed,
+        calibrated=published.calibrated,
+        source=published.source or (loaded.scenario.validation.source if loaded.scenario.validation else ""),
+        ok=ok,
+        known_gap=published.known_gap.reason if published.known_gap else None,
+        accepted=_accepted(loaded.path, published),
+        bound=bound,
+        left_out=left_out,
+    )
+
+
+def reference_of(path: Path, published: Published) -> float:
+    """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
+    return _parsed(path, published, published.published)
+
+
+def _accepted(path: Path, published: Published) -> float | None:
+    return None if published.known_gap is None else _parsed(path, published, published.known_gap.simulated)
+
+
+def _parsed(path: Path, published: Published, text: str) -> float:
+    try:
+        if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
+            # A time to data loss needs a power of ten, and is too long for the clock.
+            return float(found[1]) * parse_value(f"1{found[2]}", _unit(published), published.quantity)
+        # Zero needs no unit.
+        return 0.0 if text == "0" else parse_value(text, _unit(published), published.quantity)
+    except ValueError as error:
+        raise ScenarioError(f"{path}: validation: {error}") from None
+
+
+def _unit(published: Published) -> str:
+    if published.is_share:
+        return "ratio"
+    if published.estimate is not None:
+        return published.estimate.unit
+    if published.metric is None:
+        return "s" if published.table is not None and published.table.column.endswith("_s") else ""
+    metric, _ = library().split(published.metric)
+    return metric.unit_of(published.metric)
+
+
+def _simulated(loaded: Loaded, published: Published, runs: list[Done], oracle: dict[str, float]) -> list[float]:
+    if published.series is not None:
+        return [counted_samples(loaded, published.series)[published.series.count]]
+    if published.metric is not None:
+        return [run.record.metrics[published.metric] for run in runs if published.metric in run.record.metrics]
+    assert published.table is not None
+    return [_largest_difference(run.tables, published.table, oracle) for run in runs]
+
+
+def _allowed(published: Published, reference: float, unit: str, values: list[float]) -> float | None:
+    """The largest allowed distance from the published value; None when it cannot be computed."""
+    tolerance = published.tolerance
+    if tolerance.relative is not None:
+        return abs(reference) * tolerance.relative
+    if tolerance.absolute is not None:
+        return parse_value(tolerance.absolute, unit, f"tolerance of {published.quantity}")
+    if tolerance.confidence is None:
+        return None
+    low_high = interval(values, tolerance.confidence)
+    return None if low_high is None else (low_high[1] - low_high[0]) / 2
+
+
+def _oracle(loaded: Loaded, table: TableOracle) -> dict[str, float]:
+    path = find_data_file(
+        table.file, loaded.base_dir, loaded.data_dirs, "It is the published solution of this validation"
+    )
+    with open_text(path) as text:
+        reader = csv.DictReader(text)
+        check_columns(path, 1, reader.fieldnames or (), (table.key, table.column))
+        try:
+            return {row[table.key]: float(row[table.column]) for row in reader}
+        except (TypeError, ValueError) as error:
+            raise ScenarioError(f"{path}:{reader.line_num}: {error}") from None
+
+
+def _largest_difference(tables: Tables, table: TableOracle, oracle: dict[str, float]) -> float:
+    """The largest distance between the columns; infinite when a row is missing in either."""
+    columns = tables.columns(table.fact)
+    if not columns:
+        return math.inf
+    for name in (table.key, table.column):
+        if name not in columns:
+            raise ScenarioError(f"facts of kind {table.fact} have no column {name!r} (columns: {', '.join(columns)})")
+    keys = [str(key) for key in columns[table.key].tolist()]
+    found = dict(zip(keys, columns[table.column].tolist(), strict=True))
+    if found.keys() != oracle.keys() or len(keys) != len(found):
+        return math.inf
+    return max((abs(found[key] - value) for key, value in oracle.items()), default=math.inf)

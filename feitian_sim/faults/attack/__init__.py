@@ -1,0 +1,1 @@
+"""An attack from a compromised machine, as a load."""

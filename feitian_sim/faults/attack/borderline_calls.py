@@ -1,0 +1,293 @@
+"""Borderline calls of an attacker: real capabilities, used at the limits of what they permit.
+
+This is boundary value testing. A series is a few calls to one server. It shows a capability more than once, so the
+server judges it at first sight and from its cache.
+
+- Time: calls just before and just after a capability begins or expires, by the clock of the server and with the tolerance
+  between clocks. Servers whose clocks are wrong are preferred.
+- Revocation: calls before and after a capability, the one above it, or its subject is revoked.
+- Scope: a capability with every permission but one, or for every path next to the one that is used.
+- Delegation: a link that differs from a valid one in one respect.
+- Form: a chain that is too long, or a pattern that is not valid.
+
+Calls of the first two kinds may be let through. They change nothing, and invariants ZG6 and ZG7 judge their verdicts.
+The others must be refused, and each is a fact like the other attempts (:mod:`.attack`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+from feitian_sim.authority.messages import News, Revoke, Rotate
+from feitian_sim.authority.server import AUTHORITY_PORT
+from feitian_sim.authority.trust_agent import AUTHORITY, NEWS_PORT
+from feitian_sim.authority.wiring import AuthorityCell
+from feitian_sim.faults.attack.config import AttackLoad
+from feitian_sim.hardware import Machine
+from feitian_sim.kernel import DAY, MILLISECOND
+from feitian_sim.kuafu import CallError, Need, ServiceCaller
+from feitian_sim.nuwa.commands import Put
+from feitian_sim.nuwa.messages import FreshRead, Read, Write
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.pangu import messages as files
+from feitian_sim.pangu.chunk_messages import PullChunk
+from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT
+from feitian_sim.pangu.master.server import MASTER_PORT
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import AttackAttempt
+from feitian_sim.workloads.load_driver import Ended
+from feitian_sim.zhongkui import PERMISSIONS, Capability, Grant, KeyPair
+from feitian_sim.zhongkui.verify import LONGEST_CHAIN
+
+#: Lifetime of the attacker's capabilities that are not meant to expire.
+LONG_NS = 36_500 * DAY
+#: From the first call of a series to the limit: enough to connect and to log in.
+_LEAD_NS = 20 * MILLISECOND
+#: A call that leaves so long before the limit arrives before it, in a healthy network.
+_JUST_NS = MILLISECOND
+#: Times of the calls after a revocation was ordered: before, while and after the news spreads.
+_AFTER_ORDER_NS = (2 * MILLISECOND, 20 * MILLISECOND, 300 * MILLISECOND)
+_EVERYTHING = Grant.of(("nuwa://cell/**", "pangu://cell/**", "zhongkui://cell/**"), PERMISSIONS, 0, LONG_NS)
+_PATH, _OTHER_PATH, _NO_CHUNK = "/home/alice/notes", "/work/alice/copy", 1 << 30
+#: How often each kind of series is drawn.
+_WEIGHTS = {
+    "expiry": 4,
+    "beginning": 2,
+    "revocation": 1,
+    "permission-short": 3,
+    "path-beside": 2,
+    "widened": 3,
+    "ill-formed": 1,
+}
+
+#: The calls of a series: the time from its beginning, and the capability that is shown.
+Series = list[tuple[int, Capability]]
+
+
+@dataclass(eq=False)
+class Loot:
+    """Credentials of one attempt: a claimed subject, a key, and one capability, shown for every request."""
+
+    subject: str
+    key: KeyPair
+    capability: Capability | None
+    is_single: bool = True
+
+    def fitting(self, _need: Need, _message: Any) -> Capability | None:
+        """The one capability, whatever the request needs."""
+        return self.capability
+
+
+@dataclass(frozen=True, slots=True)
+class _Request:
+    """A request to one server. ``needs``: permissions with their resources, stated here apart from the server's table."""
+
+    part: str
+    machine: Machine
+    address: str
+    message: object
+    needs: tuple[tuple[str, str], ...]
+    #: Whether it changes nothing if it is let through.
+    is_harmless: bool
+
+
+class BorderlineCalls:
+    """The borderline calls of the attack ``name``; ``operator`` orders the revocations."""
+
+    def __init__(self, context: LoadContext, config: AttackLoad, name: str, operator: ServiceCaller) -> None:
+        authority = context.cell(AuthorityCell)
+        self._context = context
+        self._sim = context.sim
+        self._config = config
+        self._name = name
+        self._operator = operator
+        self._issuer = authority.issuer
+        self._skew_ns = authority.authorizer.skew_ns
+        self._me = f"user:{name}"
+        self._draw = context.stream(name, "borderline", "series")
+        self._requests = _requests(context)
+        self._harmless = [one for kind in self._requests for one in kind if one.is_harmless]
+
+    def begin(self, number: int, ended: Ended) -> None:
+        """Make one series of calls."""
+        kind = self._draw.choice([kind for kind, weight in _WEIGHTS.items() for _ in range(weight)])
+        lender = f"{self._me}-{number}"
+        if kind in ("expiry", "beginning", "revocation"):
+            request, attempt = self._timed_request(), ""
+            series = self._revoked(lender) if kind == "revocation" else self._around(request.machine, kind, lender)
+        else:
+            request, attempt = self._draw.choice(self._draw.choice(self._requests)), kind
+            capability = self._ill_formed() if kind == "ill-formed" else self._flawed(request, kind, lender)
+            series = [(0, capability), (_LEAD_NS, capability)]
+        self._run(number, request, series, attempt, ended)
+
+    def _timed_request(self) -> _Request:
+        wrong = [one for one in self._harmless if abs(one.machine.clock.wall_ns - self._sim.now) > _JUST_NS]
+        return self._draw.choice(wrong if wrong and self._draw.uniform() < 0.75 else self._harmless)
+
+    # Capabilities
+
+    def _around(self, server: Machine, limit: str, lender: str) -> Series:
+        """Calls around the instant at which a server must begin or cease to accept a capability."""
+        reading_ns = server.clock.wall_ns + _LEAD_NS
+        if limit == "expiry":
+            grant = replace(_EVERYTHING, expires_ns=max(0, reading_ns - self._skew_ns))
+        else:
+            grant = replace(_EVERYTHING, not_before_ns=max(0, reading_ns + self._skew_ns))
+        above = self._issuer.granted(lender, _EVERYTHING) if self._draw.integer(2) else None
+        seen, unseen, also_unseen = (
+            self._issuer.granted(self._me, grant) if above is None else self._passed_on(above, grant) for _ in range(3)
+        )
+        before_ns = _LEAD_NS - _JUST_NS
+        return [(0, seen), (before_ns, seen), (before_ns, unseen), (_LEAD_NS, seen), (_LEAD_NS, also_unseen)]
+
+    def _revoked(self, lender: str) -> Series:
+        """Calls around the revocation of a capability that the server knows."""
+        above = self._issuer.granted(lender, _EVERYTHING)
+        mine = self._passed_on(above, _EVERYTHING)
+        order = self._draw.choice((Revoke(serial=mine.serial), Revoke(serial=above.serial), Revoke(subject=lender)))
+        self._sim.call_later(_LEAD_NS, self._operator.call, AUTHORITY, order, self._config.deadline, _ignore, _ignore)
+        return [(0, mine), *((_LEAD_NS + after_ns, mine) for after_ns in _AFTER_ORDER_NS)]
+
+    def _flawed(self, request: _Request, flaw: str, lender: str) -> Capability:
+        """A capability that would permit the request but for one thing."""
+        permission, resource = self._draw.choice(request.needs)
+        others = [other for _, other in request.needs if other != resource]
+        short = replace(_EVERYTHING, permissions=_without(permission))
+        beside = Grant.of((*_beside(resource), *others), PERMISSIONS, 0, LONG_NS)
+        if flaw != "widened":
+            return self._issuer.granted(self._me, short if flaw == "permission-short" else beside)
+        exact = Grant.of((resource, *others), PERMISSIONS, 0, LONG_NS)
+        directory = Grant.of((f"{resource.rpartition('/')[0]}/**", *others), PERMISSIONS, 0, LONG_NS)
+        held, taken, signer = self._draw.choice(
+            (
+                (short, _EVERYTHING, lender),
+                (beside, exact, lender),
+                (exact, directory, lender),
+                (replace(_EVERYTHING, expires_ns=LONG_NS - 1), _EVERYTHING, lender),
+                (replace(_EVERYTHING, not_before_ns=1), _EVERYTHING, lender),
+                (replace(_EVERYTHING, permissions=_without("delegate")),) * 2 + (lender,),
+                (_EVERYTHING, _EVERYTHING, self._me),
+            )
+        )
+        # The flawed link is the first, the last or the middle one of those that are delegated.
+        if self._draw.integer(2):
+            above = self._issuer.granted(lender, held)
+        else:
+            above = self._issuer.delegated(self._issuer.granted(lender, _EVERYTHING), lender, lender, held)
+        flawed = self._issuer.delegated(above, signer, self._me, taken)
+        return self._passed_on(flawed, taken) if self._draw.integer(2) else flawed
+
+    def _ill_formed(self) -> Capability:
+        """A capability with real signatures that breaks a rule of form."""
+        if self._draw.integer(2):
+            return self._issuer.granted(self._me, replace(_EVERYTHING, resources=(*_EVERYTHING.resources, "zz://../**")))
+        capability = self._issuer.granted(self._me, _EVERYTHING)
+        for _ in range(LONGEST_CHAIN):
+            capability = self._passed_on(capability, _EVERYTHING)
+        return capability
+
+    def _passed_on(self, above: Capability, grant: Grant) -> Capability:
+        return self._issuer.delegated(above, above.subject, self._me, grant)
+
+    # Calls
+
+    def _run(self, number: int, request: _Request, series: Series, attempt: str, ended: Ended) -> None:
+        """Make the calls from a process of their own. ``attempt``: their kind, if they must be refused."""
+        context, key, left = self._context, self._issuer.key_of(self._me), len(series)
+        owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
+        machine = context.datacenter.machine(self._config.machine)
+        endpoint = context.kuafu.endpoint(owner, machine, context.ports(1), Loot(self._me, key, None))
+
+        def over(reply: object) -> None:
+            nonlocal left
+            if attempt:
+                refused = refusal(reply) if isinstance(reply, CallError) else ""
+                self._sim.emit(AttackAttempt(self._name, attempt, request.part, refused))
+            left -= 1
+            if not left:
+                owner.kill()
+                ended(True)
+
+        def call(capability: Capability) -> None:
+            endpoint.renew(Loot(self._me, key, capability))
+            endpoint.call(request.address, request.message, self._config.deadline, over, over)
+
+        for after_ns, capability in series:
+            owner.call_later(after_ns, call, capability)
+
+
+def refusal(error: CallError) -> str:
+    """The reason why an attempt has failed: that of the guard, or else the kind of the error."""
+    return error.text if error.kind == "denied" else error.kind
+
+
+def _without(permission: str) -> tuple[str, ...]:
+    return tuple(one for one in PERMISSIONS if one != permission)
+
+
+def _beside(resource: str) -> list[str]:
+    """Patterns that nearly cover a resource."""
+    scheme, _, path = resource.partition("://")
+    directory = resource.rpartition("/")[0]
+    return [
+        *(resource[:-1] + end for end in ("", "*", "/**")),
+        *(resource + end for end in ("x", "/", "/*", "/**")),
+        *(directory + end for end in ("", "/", "x/**", "/*/*")),
+        f"{directory[:-1]}/**",
+        f"{scheme}://{'/'.join('*' * path.count('/'))}",
+        f"{scheme}://{path.upper()}",
+        f"{scheme}://other/{path.partition('/')[2]}",
+        f"other://{path}",
+    ]
+
+
+def _requests(context: LoadContext) -> list[list[_Request]]:
+    """The requests that the attacker knows: a list for each kind of message, with one for each server."""
+    authority, pangu = context.cell(AuthorityCell), context.cells.find(PanguCell)
+    machines = context.datacenter.machines
+
+    def kind_of(part: str, servers: Sequence[tuple[Machine, str]]) -> Callable[..., list[_Request]]:
+        def kind(message: object, *needs: tuple[str, str], is_harmless: bool = False) -> list[_Request]:
+            named = tuple((permission, f"{part}://cell{path}") for permission, path in needs)
+            return [_Request(part, machine, address, message, named, is_harmless) for machine, address in servers]
+
+        return kind
+
+    def at(port: int, hosts: Sequence[Machine]) -> list[tuple[Machine, str]]:
+        return [(machine, f"tcp://{machine.name}:{port}") for machine in hosts]
+
+    nuwa = kind_of("nuwa", [(server.machine, server.address) for server in context.cell(NuwaCell).servers])
+    keys = kind_of("zhongkui", at(AUTHORITY_PORT, [server.machine for server in authority.servers]))
+    agents = kind_of("zhongkui", at(NEWS_PORT, machines))
+    found = [
+        nuwa(Read(0, "stat", _PATH, 0), ("read", _PATH), is_harmless=True),
+        nuwa(Write(1, 1, 0, Put(_PATH, b"mine")), ("write", _PATH)),
+        nuwa(FreshRead("stat", _PATH), ("call", "/.servers")),
+        keys(Rotate(), ("admin", "/keys")),
+        keys(Revoke(serial="none"), ("admin", "/keys")),
+        agents(News(0, authority.issuer.keyring, authority.issuer.revocations), ("write", "/news"), is_harmless=True),
+    ]
+    if pangu is None:
+        return found
+    masters = kind_of("pangu", at(MASTER_PORT, pangu.master_machines()))
+    chunks = kind_of("pangu", at(CHUNK_SERVER_PORT, machines))
+    return [
+        *found,
+        masters(files.Locate(_PATH), ("read", _PATH), is_harmless=True),
+        masters(files.ListDirectory(_PATH), ("list", _PATH)),
+        masters(files.CreateFile(_PATH), ("create", _PATH)),
+        masters(files.DeleteFile(_PATH), ("delete", _PATH)),
+        masters(files.TruncateFile(_PATH, 0, "attacker"), ("write", _PATH)),
+        masters(files.RenameFile(_PATH, _OTHER_PATH), ("write", _PATH), ("write", _OTHER_PATH)),
+        masters(files.SnapshotFile(_PATH, _OTHER_PATH), ("read", _PATH), ("create", _OTHER_PATH)),
+        chunks(PullChunk(_NO_CHUNK, 1, 0, 0), ("read", "/.chunks"), is_harmless=True),
+        chunks(files.DropReplicas(()), ("call", "/.servers")),
+    ]
+
+
+def _ignore(_: object) -> None:
+    """A callback that does nothing."""

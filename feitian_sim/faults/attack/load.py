@@ -1,0 +1,211 @@
+"""Attack load: a compromised machine tries to use capabilities that it has no right to.
+
+Each attempt is a real call through Kuafu, with a real capability made for it, to a server of Nuwa, Pangu or the
+authority that serves others at the same time. The attacker has the key of its own user, who may read one directory, and
+all capabilities that have passed its machine, including those of a privileged user, but not the keys to them. Each
+attempt is a fact with the reason of its refusal; an attempt that succeeded counts as unauthorised. Calls at the limits
+of real capabilities are in :mod:`.borderline_calls`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+
+from feitian_sim.authority.messages import Revoke, Rotate
+from feitian_sim.authority.server import AUTHORITY_PORT
+from feitian_sim.authority.trust_agent import AUTHORITY
+from feitian_sim.authority.wiring import AuthorityCell
+from feitian_sim.faults.attack.borderline_calls import LONG_NS, BorderlineCalls, Loot, refusal
+from feitian_sim.faults.attack.config import AttackLoad, Attempt
+from feitian_sim.hardware import Machine
+from feitian_sim.kernel import SECOND, Owner, Simulation
+from feitian_sim.kuafu import CallError, ServiceCaller
+from feitian_sim.nuwa.commands import Put
+from feitian_sim.nuwa.messages import Write
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.pangu.master.server import MASTER_PORT
+from feitian_sim.pangu.messages import DeleteFile
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import AttackAttempt
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.zhongkui import Capability, Grant, delegated, signed
+
+#: What the attacker's own capability allows.
+OWN_RESOURCES = ("pangu://cell/home/mallory/**",)
+OWN_PERMISSIONS = ("delegate", "list", "read")
+#: What the attacker tries to reach.
+WANTED_RESOURCES = ("nuwa://cell/**", "pangu://cell/**", "zhongkui://cell/**")
+_ORDER_DEADLINE_NS = 30 * SECOND
+_BEFORE_NS = 10 * SECOND
+WANTED_PERMISSIONS = ("admin", "call", "create", "delete", "list", "read", "write")
+
+
+class Attack:
+    """The load of one attacker."""
+
+    def __init__(self, config: AttackLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        nuwa, authority = context.cell(NuwaCell), context.cell(AuthorityCell)
+        self._machine: Machine = context.datacenter.machine(self.config.machine)
+        self._context = context
+        self._authorizer = authority.authorizer
+        office = authority.issuer
+        self._me = f"user:{self.name}"
+        self._key = office.key_of(self._me)
+        # An attempt must be refused for its own flaw, and not because the capability has expired meanwhile.
+        issue = partial(office.issue, lifetime_ns=LONG_NS)
+        self._own = issue(self._me, OWN_RESOURCES, OWN_PERMISSIONS)
+        # A privileged user's capability, copied from the network; and one that is revoked before the attack.
+        self._victim = "user:alice"
+        self._stolen = issue(self._victim, WANTED_RESOURCES, WANTED_PERMISSIONS)
+        self._revoked = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS)
+        self._expired = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, lifetime_ns=0)
+        # Each of these lacks one thing that the attacker wants; the attacker alters that field.
+        self._short = (
+            (issue(self._me, OWN_RESOURCES, WANTED_PERMISSIONS), self._with_resources),
+            (issue(self._me, WANTED_RESOURCES, OWN_PERMISSIONS), self._with_permissions),
+            (self._expired, self._with_time),
+            (self._stolen, self._with_subject),
+        )
+        self._altered = 0
+        self._other = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, cell="elsewhere")
+        self._made = 0
+        operator = context.datacenter.client_machines[0]
+        self._operator = ServiceCaller(
+            context.kuafu.endpoint(
+                self._sim.owner(f"load.{self.name}.operator"), operator, context.ports(1), office.operator()
+            ),
+            nuwa.agent(operator).resolver,
+            context.stream(self.name, "operator", "retry"),
+        )
+        self._targets: list[tuple[str, str, Callable[[], object]]] = [
+            ("nuwa", server.address, partial(Write, 1, 1, 0, Put("/service/loot", b"mine"))) for server in nuwa.servers
+        ]
+        self._targets += [
+            ("zhongkui", f"tcp://{server.machine.name}:{AUTHORITY_PORT}", Rotate) for server in authority.servers
+        ]
+        pangu = context.cells.find(PanguCell)
+        if pangu is not None:
+            masters = pangu.master_machines()
+            delete = partial(DeleteFile, f"/{self.name}/loot")
+            self._targets += [("pangu", f"tcp://{machine.name}:{MASTER_PORT}", delete) for machine in masters]
+        self._pace = Pace(
+            context,
+            self.name,
+            self._begin,
+            workers=None,
+            arrival=self.config.arrival,
+            stop_ns=self.config.stop,
+        )
+        self._borderline: Pace | None = None
+        if self.config.borderline is not None:
+            name = f"{self.name}.borderline"
+            begin = BorderlineCalls(context, self.config, self.name, self._operator).begin
+            self._borderline = Pace(
+                context, name, begin, workers=None, arrival=self.config.borderline, stop_ns=self.config.stop
+            )
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`: the attack begins after one of its capabilities has been revoked."""
+        self._sim.call_at(self.config.start, self._revoke)
+        if self._borderline is not None:
+            self._sim.call_at(self.config.start, self._borderline.start)
+
+    def _revoke(self) -> None:
+        order = Revoke(serial=self._revoked.serial)
+        self._operator.call(AUTHORITY, order, _ORDER_DEADLINE_NS, self._revoked_now, self._again)
+
+    def _again(self, _: CallError) -> None:
+        self._sim.call_later(_BEFORE_NS, self._revoke)
+
+    def _revoked_now(self, _: object) -> None:
+        # Wait until every machine knows of the revocation, and the clocks' tolerance is over.
+        self._sim.call_later(max(self.config.settle, 2 * self._authorizer.skew_ns), self._pace.start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    # One attempt
+
+    def _begin(self, number: int, ended: Ended) -> None:
+        attempts = self.config.attempts
+        attempt = attempts[number % len(attempts)]
+        # Every kind of attempt is tried on every target: the target changes after each round of kinds.
+        target, address, message_of = self._targets[(number // len(attempts)) % len(self._targets)]
+        loot = self._loot(attempt)
+        # Each attempt has a process of its own, so that no server knows its connection or its credential.
+        owner: Owner = self._sim.owner(f"load.{self.name}.{number}")
+        endpoint = self._context.kuafu.endpoint(owner, self._machine, self._context.ports(1), loot)
+
+        def over(refused: str) -> None:
+            self._sim.emit(AttackAttempt(self.name, attempt, target, refused))
+            owner.kill()
+            ended(not refused)
+
+        endpoint.call(address, message_of(), self.config.deadline, lambda _: over(""), partial(_refused, over))
+
+    def _loot(self, attempt: Attempt) -> Loot:
+        me, key = self._me, self._key
+        match attempt:
+            case "no-capability":
+                return Loot(me, key, None)
+            case "forged":
+                return Loot(me, key, signed(self._wish(self._own.key_id), key))
+            case "altered":
+                # One field after the other: the signature must cover each of them.
+                short, alter = self._short[self._altered % len(self._short)]
+                self._altered += 1
+                return Loot(me, key, alter(short))
+            case "expired":
+                return Loot(me, key, self._expired)
+            case "stolen":
+                return Loot(me, key, self._stolen)
+            case "impersonated":
+                return Loot(self._victim, key, self._stolen)
+            case "widened":
+                self._made += 1
+                return Loot(me, key, delegated(self._own, key, f"w{self._made}", me, key.public, self._wanted()))
+            case "self-signed-root":
+                return Loot(me, key, signed(self._wish(key.key_id), key))
+            case "other-cell":
+                return Loot(me, key, self._other)
+            case "out-of-scope":
+                return Loot(me, key, self._own)
+            case "revoked":
+                return Loot(me, key, self._revoked)
+
+    def _wanted(self) -> Grant:
+        grant = self._own.grant
+        return Grant.of(WANTED_RESOURCES, WANTED_PERMISSIONS, grant.not_before_ns, grant.expires_ns)
+
+    @staticmethod
+    def _with_resources(short: Capability) -> Capability:
+        return replace(short, grant=replace(short.grant, resources=WANTED_RESOURCES))
+
+    @staticmethod
+    def _with_permissions(short: Capability) -> Capability:
+        return replace(short, grant=replace(short.grant, permissions=WANTED_PERMISSIONS))
+
+    def _with_time(self, short: Capability) -> Capability:
+        return replace(short, grant=replace(short.grant, expires_ns=self._own.grant.expires_ns))
+
+    def _with_subject(self, short: Capability) -> Capability:
+        return replace(short, subject=self._me, subject_key=self._key.public)
+
+    def _wish(self, key_id: str) -> Capability:
+        """A capability that the attacker wants, unsigned."""
+        self._made += 1
+        return replace(self._own, serial=f"x{self._made}", grant=self._wanted(), key_id=key_id, signature=b"")
+
+
+def _refused(over: Callable[[str], None], error: CallError) -> None:
+    over(refusal(error))

@@ -1,0 +1,152 @@
+"""Invariant of Fuxi's fail-overs (FX8): the death of a master or a Tubo neither kills nor doubles healthy processes."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.fuxi.invariants.resources import Name, name_of
+
+
+class HealthyOnesGoOn(Invariant):
+    """FX8: judged at the end of each process, by the reason that its Tubo gives."""
+
+    id = "FX8"
+    needs = ("fuxi",)
+    claim = "no fail-over kills a healthy process, or starts a second master of an application beside a healthy one"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._over: dict[str, None] = {}
+        #: Machines that a FuxiMaster has declared dead, and when.
+        self._given_up: dict[str, int] = {}
+        #: By machine: the epoch of the last FuxiMaster that its Tubo has reported to.
+        self._known: dict[str, int] = {}
+        self._taken_back: dict[tuple[str, int, str], int] = {}
+        self._busy: dict[Name, str] = {}
+        #: The first worker that has done each instance.
+        self._done: dict[tuple[str, str], Name] = {}
+        #: Workers that have done an instance that another has done too. Within a batch, the JobMaster stops them late.
+        self._raced: dict[Name, None] = {}
+        self._alive: dict[str, dict[Name, None]] = {}
+        self._doubled: dict[Name, str] = {}
+        self._started_ns: dict[Name, int] = {}
+        self._streams: dict[tuple[str, int], None] = {}
+        self._drained: dict[str, None] = {}
+
+    # Reasons
+
+    @on("fuxi.job_ended", "fuxi.job_stop_asked")
+    def _job_over(self, now_ns: int, fact: Any) -> None:
+        self._over[fact.job] = None
+
+    @on("fuxi.app_ended")
+    def _app_over(self, now_ns: int, fact: Any) -> None:
+        self._over[fact.app] = None
+
+    @on("fuxi.task_planned")
+    def _planned(self, now_ns: int, fact: Any) -> None:
+        if fact.is_stream:
+            self._streams[fact.app, fact.number + 1] = None
+
+    @on("fuxi.tubo_heard")
+    def _heard(self, now_ns: int, fact: Any) -> None:
+        self._known[fact.machine] = max(fact.epoch, self._known.get(fact.machine, 0))
+
+    @on("fuxi.machine_given_up")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        self._given_up[fact.machine] = now_ns
+        if self._known.get(fact.machine, 0) <= fact.epoch:
+            self._known.pop(fact.machine, None)
+
+    @on("operations.ordered")
+    def _operated(self, now_ns: int, fact: Any) -> None:
+        """Masters are moved away from a machine that is drained, also if it is returned before the drain has begun."""
+        if fact.action != "add":
+            self._drained[fact.machine] = None
+
+    @on("fuxi.machine_enabled")
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "drained":
+            self._drained.pop(fact.machine, None)
+
+    @on("fuxi.granted")
+    def _granted(self, now_ns: int, fact: Any) -> None:
+        if fact.count < 0:
+            key = (fact.app, fact.unit, fact.machine)
+            self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
+
+    # Work
+
+    @on("fuxi.work_begun")
+    def _work(self, now_ns: int, fact: Any) -> None:
+        self._busy[name_of(fact)] = fact.piece
+
+    @on("fuxi.work_done")
+    def _work_done(self, now_ns: int, fact: Any) -> None:
+        self._busy.pop(name_of(fact), None)
+        if fact.ok:
+            name = name_of(fact)
+            first = self._done.setdefault((fact.app, fact.piece.rpartition("/")[0]), name)
+            if first != name:
+                self._raced[first] = self._raced[name] = None
+
+    # Processes
+
+    @on("fuxi.process_started")
+    def _started(self, now_ns: int, fact: Any) -> None:
+        # A process may still start after its machine was declared dead, if it was allowed before.
+        self._started_ns[name_of(fact)] = now_ns if fact.machine in self._known else -1
+        if fact.unit == 0:
+            self._alive.setdefault(fact.app, {})[name_of(fact)] = None
+
+    @on("fuxi.master_ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        """A further master of an application: the FuxiMaster that orders it must know of no living one."""
+        for name in self._alive.get(fact.app, ()):
+            self.evaluated += 1
+            if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:
+                self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
+
+    @on("fuxi.process_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        name = name_of(fact)
+        piece = self._busy.pop(name, "")
+        doubled = self._doubled.pop(name, "")
+        began_ns = self._started_ns.pop(name, now_ns)
+        if fact.unit == 0:
+            self._alive.get(fact.app, {}).pop(name, None)
+        if fact.app in self._over or self._given_up.get(fact.machine, -1) >= began_ns:
+            return
+        self.evaluated += 1
+        text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"
+        if fact.why == "ended":
+            self.broken(now_ns, f"{text} was ended, and its application goes on")
+        if fact.why == "replaced" and doubled:
+            self.broken(now_ns, f"{text} was healthy and known, and {doubled}")
+        if fact.why == "revoked" and not self._taken(fact):
+            self.broken(now_ns, f"{text} was killed as revoked, and its resources had not been revoked")
+        if fact.why == "stopped" and piece and not self._may_stop(fact, piece):
+            self.broken(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
+
+    def _taken(self, fact: Any) -> bool:
+        key = (fact.app, fact.unit, fact.machine)
+        left = self._taken_back.get(key, 0)
+        self._taken_back[key] = left - 1
+        return left > 0
+
+    def _may_stop(self, fact: Any, piece: str) -> bool:
+        instance = piece.rpartition("/")[0]
+        if (fact.app, instance) in self._done or name_of(fact) in self._raced or (fact.app, fact.unit) in self._streams:
+            return True
+        if self._taken_back.get((fact.app, fact.unit, fact.machine)) or fact.machine in self._drained:
+            return True
+        return any(name[1] == fact.app and other.rpartition("/")[0] == instance for name, other in self._busy.items())
+
+    @on("hardware.machine_crashed")
+    def _crashed(self, now_ns: int, fact: Any) -> None:
+        for name in [one for one in self._started_ns if one[0] == fact.machine]:
+            del self._started_ns[name]
+            self._busy.pop(name, None)
+            self._doubled.pop(name, None)
+            self._alive.get(name[1], {}).pop(name, None)

@@ -1,0 +1,103 @@
+"""Invariant of borrowed quota: a group gets its guaranteed minimum back from the borrowers (FX2g)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.fuxi.invariants.resources import vector_of
+
+Amounts = tuple[int, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class _Group:
+    """The account of a group: resources that it keeps, resources reserved for it besides, and its guaranteed minimum."""
+
+    stays: Amounts
+    claimed: Amounts
+    minimum: Amounts
+
+    @property
+    def borrowed(self) -> Amounts:
+        """What it has beyond its minimum; it borrows nothing if no amount is above zero."""
+        return tuple(has - sure for has, sure in zip(self.stays, self.minimum, strict=True))
+
+    def is_owed(self, vector: Amounts) -> bool:
+        """Whether one more unit of this size stays within its minimum."""
+        places = zip(vector, self.stays, self.claimed, self.minimum, strict=True)
+        return all(not more or has + kept + more <= sure for more, has, kept, sure in places)
+
+
+class BorrowedIsGivenBack(Invariant):
+    """FX2g: within one interval of the FuxiMaster, borrowers are preempted and their room is reserved.
+
+    A machine counts if the resources of borrowers there, with those free or returning, make room for one more unit, and
+    if the borrowers would still borrow without them: their own minimum is not touched. The FuxiMaster may take back
+    more than that, but never less.
+    """
+
+    id = "FX2g"
+    needs = ("fuxi-groups",)
+    claim = "a request within the minimum of its quota group gets room at the next adjustment while other groups borrow"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._epoch = 0
+        self._preempts = False
+        self._groups: dict[str, _Group] = {}
+        self._coming: dict[str, Amounts] = {}
+        self._held: dict[str, dict[str, Amounts]] = {}
+        # Requests left waiting although borrowers could give back: application, unit, machine; now and one interval
+        # before.
+        self._left: dict[tuple[str, int, str], None] = {}
+        self._left_before: dict[tuple[str, int, str], None] = {}
+
+    @on("fuxi.adjusted")
+    def _adjusted(self, now_ns: int, fact: Any) -> None:
+        self._left_before = self._left if fact.epoch == self._epoch else {}
+        self._left = {}
+        self._epoch, self._preempts = fact.epoch, fact.preempts
+        self._groups, self._coming, self._held = {}, {}, {}
+
+    @on("fuxi.group_stands")
+    def _stands(self, now_ns: int, fact: Any) -> None:
+        self._groups[fact.group] = _Group(vector_of(fact.stays), vector_of(fact.claimed), vector_of(fact.minimum))
+
+    @on("fuxi.machine_free")
+    def _is_free(self, now_ns: int, fact: Any) -> None:
+        self._coming[fact.machine] = vector_of(fact.coming)
+
+    @on("fuxi.group_holds")
+    def _holds(self, now_ns: int, fact: Any) -> None:
+        self._held.setdefault(fact.machine, {})[fact.group] = vector_of(fact.vector)
+
+    @on("fuxi.unit_waits")
+    def _waits(self, now_ns: int, fact: Any) -> None:
+        vector = vector_of(fact.vector)
+        others = {name: group for name, group in self._groups.items() if name != fact.group and max(group.borrowed) > 0}
+        room_is_made = fact.unclaimed <= 0
+        if not self._preempts or not others or not (room_is_made or self._groups[fact.group].is_owed(vector)):
+            return
+        self.evaluated += 1
+        if room_is_made:
+            return
+        avoided = dict.fromkeys(fact.avoid.split())
+        for machine in self._coming:
+            if machine in avoided or not self._makes_room(machine, vector, others):
+                continue
+            key = (fact.app, fact.unit, machine)
+            self._left[key] = None
+            if key in self._left_before:
+                text = f"{fact.app}/{fact.unit} of group {fact.group}, which is within its minimum, waits"
+                self.broken(now_ns, f"{text} for what {', '.join(others)} could give back on {machine}")
+
+    def _makes_room(self, machine: str, vector: Amounts, others: Mapping[str, _Group]) -> bool:
+        there = self._coming[machine]
+        for name, amounts in self._held.get(machine, {}).items():
+            group = others.get(name)
+            if group is not None and any(more > back for more, back in zip(group.borrowed, amounts, strict=True)):
+                there = tuple(have + back for have, back in zip(there, amounts, strict=True))
+        return all(have >= need for have, need in zip(there, vector, strict=True))

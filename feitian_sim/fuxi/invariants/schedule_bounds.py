@@ -1,0 +1,187 @@
+"""Lower bounds of every schedule: a job's critical path, and work over capacity (FX13, FX14).
+
+These are Graham's two bounds on list schedules (SIAM J. Appl. Math. 17, 1969). An instance takes at least its drawn
+compute time, since no machine is faster than a healthy one; starts, reads and writes come on top. So there is no
+tolerance.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.fuxi.invariants.jobs import JOBS
+from feitian_sim.fuxi.invariants.resources import vector_of
+
+
+def _numbers(text: str) -> tuple[int, ...]:
+    """Parses the numbers of tasks of a fact."""
+    return tuple(map(int, text.split(","))) if text else ()
+
+
+class TaskTimes:
+    """One task of a job: its dependencies, the resources of an instance, and the compute time of each instance."""
+
+    def __init__(self, vector: tuple[int, ...], after: tuple[int, ...], along: tuple[int, ...]) -> None:
+        self.vector = vector
+        #: Tasks that must be complete before an instance of this one begins, and before the last of this one ends.
+        self.after = after
+        self.along = along
+        self.times_ns: dict[int, int] = {}
+
+
+class JobTimes:
+    """One job, from the start of its first JobMaster."""
+
+    def __init__(self, since_ns: int) -> None:
+        self.since_ns = since_ns
+        self.tasks: dict[int, TaskTimes] = {}
+        self.numbers: dict[str, int] = {}
+        self._ends_ns: dict[int, int] = {}
+
+    def begins_ns(self, task: int) -> int:
+        """The earliest time after the start of the job at which an instance of a task can begin to compute."""
+        return max(map(self.ends_ns, self.tasks[task].after), default=0)
+
+    def ends_ns(self, task: int) -> int:
+        """The earliest time after the start of the job at which a task can be complete."""
+        known = self._ends_ns.get(task)
+        if known is None:
+            of = self.tasks[task]
+            own_ns = self.begins_ns(task) + max(of.times_ns.values(), default=0)
+            known = self._ends_ns[task] = max(own_ns, *map(self.ends_ns, of.along), 0)
+        return known
+
+    @property
+    def critical_ns(self) -> int:
+        """Length of the critical path."""
+        return max(map(self.ends_ns, self.tasks), default=0)
+
+    def work(self) -> tuple[int, ...]:
+        """Resources times compute time, summed over all instances, in each dimension."""
+        parts = [[amount * sum(one.times_ns.values()) for amount in one.vector] for one in self.tasks.values()]
+        return tuple(map(sum, zip(*parts, strict=True)))
+
+
+class NoFasterThanItsChain(Invariant):
+    """FX13: a task begins after the tasks that it waits for, and ends after those that it reads as a stream."""
+
+    id = "FX13"
+    needs = JOBS
+    is_built_on = True
+    claim = "no instance and no job is complete before the longest chain of tasks up to it could be computed"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.jobs: dict[str, JobTimes] = {}
+
+    @on("fuxi.task_planned")
+    def _planned(self, now_ns: int, fact: Any) -> None:
+        job = self.jobs.setdefault(fact.app, JobTimes(now_ns))
+        if fact.number not in job.tasks:
+            job.numbers[fact.task] = fact.number
+            job.tasks[fact.number] = TaskTimes(vector_of(fact.vector), _numbers(fact.after), _numbers(fact.along))
+
+    @on("fuxi.instance_drawn")
+    def _drawn(self, now_ns: int, fact: Any) -> None:
+        times_ns = self.jobs[fact.app].tasks[fact.task].times_ns
+        before_ns = times_ns.setdefault(fact.instance, fact.compute_ns)
+        if before_ns != fact.compute_ns:
+            text = f"instance {fact.instance} of {fact.app}, task {fact.task}, takes {fact.compute_ns} ns"
+            self.broken(
+                now_ns, f"{text} for attempt {fact.life} of its master, and took {before_ns} ns for an earlier one"
+            )
+
+    @on("fuxi.instance_committed")
+    def _committed(self, now_ns: int, fact: Any) -> None:
+        job = self.jobs.get(fact.app)
+        if job is None:
+            return
+        self.evaluated += 1
+        task = job.numbers[fact.task]
+        least_ns = job.begins_ns(task) + job.tasks[task].times_ns[fact.instance]
+        text = f"instance {fact.instance} of {fact.app}/{fact.task} was done"
+        self._judge(now_ns, text, now_ns - job.since_ns, least_ns)
+
+    @on("fuxi.job_ended")
+    def _over(self, now_ns: int, fact: Any) -> None:
+        job = self.jobs.get(fact.job)
+        if job is not None and fact.ok:
+            self.evaluated += 1
+            self._judge(now_ns, f"{fact.job} was done", now_ns - job.since_ns, job.critical_ns)
+
+    def _judge(self, now_ns: int, what: str, took_ns: int, least_ns: int) -> None:
+        if took_ns < least_ns:
+            took, least = f"{took_ns / 1e9:.6f} s", f"{least_ns / 1e9:.6f} s"
+            self.broken(now_ns, f"{what} {took} after its job began, and its chain takes {least}")
+
+    @on("fuxi.app_ended")
+    def _forgotten(self, now_ns: int, fact: Any) -> None:
+        self.jobs.pop(fact.app, None)
+
+
+class NoFasterThanTheMachines(Invariant):
+    """FX14: judged at the end of each job, for every set of ended jobs that began since one of them."""
+
+    id = "FX14"
+    needs = JOBS
+    claim = "no set of jobs is complete before all machines together could have done its work"
+
+    def __init__(self, chains: NoFasterThanItsChain) -> None:
+        super().__init__()
+        self._chains = chains
+        self._capacity: dict[str, tuple[int, ...]] = {}
+        self._open: dict[str, None] = {}
+        # Jobs whose JobMaster reported their end, until the FuxiMaster has stored it: a later JobMaster may report it
+        # again.
+        self._over_already: dict[str, None] = {}
+        # Jobs that have ended since the cell last had no job: when each began, and its work.
+        self._ended: list[tuple[int, tuple[int, ...]]] = []
+
+    @on("fuxi.machine_offered")
+    def _offered(self, now_ns: int, fact: Any) -> None:
+        self._capacity[fact.machine] = vector_of(fact.vector)
+
+    @on("fuxi.task_planned")
+    def _begun(self, now_ns: int, fact: Any) -> None:
+        if fact.app in self._over_already:
+            return
+        if not self._open:
+            # A set with a pause in it is two sets; each is judged alone.
+            self._ended.clear()
+        self._open[fact.app] = None
+
+    @on("fuxi.app_ended")
+    def _closed(self, now_ns: int, fact: Any) -> None:
+        self._open.pop(fact.app, None)
+        self._over_already.pop(fact.app, None)
+
+    @on("fuxi.job_ended")
+    def _over(self, now_ns: int, fact: Any) -> None:
+        job = self._chains.jobs.get(fact.job)
+        if job is None or not fact.ok or fact.job not in self._open:
+            return
+        del self._open[fact.job]
+        self._over_already[fact.job] = None
+        self._ended.append((job.since_ns, job.work()))
+        self.evaluated += 1
+        self._judge(now_ns, sorted(self._ended, reverse=True))
+
+    def _judge(self, now_ns: int, latest_first: Iterable[tuple[int, tuple[int, ...]]]) -> None:
+        capacity = [sum(amounts) for amounts in zip(*self._capacity.values(), strict=True)]
+        together = [0] * len(capacity)
+        for count, (since_ns, work) in enumerate(latest_first, 1):
+            together = [before + more for before, more in zip(together, work, strict=True)]
+            took_ns = now_ns - since_ns
+            for place, (all_work, most) in enumerate(zip(together, capacity, strict=True)):
+                if all_work > most * took_ns:
+                    text = f"{count} jobs were done within {took_ns / 1e9:.6f} s"
+                    least = f"{all_work / most / 1e9:.6f} s" if most else "for ever"
+                    self.broken(now_ns, f"{text}, and what they do takes {least} on all machines, in dimension {place}")
+
+
+def bound_invariants() -> list[Invariant]:
+    """Both."""
+    chains = NoFasterThanItsChain()
+    return [chains, NoFasterThanTheMachines(chains)]

@@ -1,0 +1,165 @@
+"""Liveness invariants of Fuxi's services: all keys are served, all workers run, and requests are answered.
+
+They judge by what the workers do and what the clients get, not by the table of the ServiceMaster.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, ClassVar
+
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.promises import Core, Open, Promises
+from feitian_sim.fuxi.invariants.resources import Name, name_of
+
+
+def _can_recover(core: Core) -> bool:
+    """Whether the core has what a service needs: the masters, and racks for the replicas of new files."""
+    has_room = "pangu.master" not in core.roles or core.has_racks(core.replicas)
+    return not core.lacks_data and core.is_healthy and core.can_lead("fuxi.master", "pangu.master") and has_room
+
+
+class PartitionsAreServed(Promises):
+    """FX7L: a key is served while a living worker has it loaded, under a lease that has not expired."""
+
+    id = "FX7L"
+    needs = ("fuxi-service", "ots")
+    claim = "with a healthy core, every partition of a service is loaded by a worker that has a lease"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        # By service: the keys at which a partition has ever begun or ended. A gap begins at one of them.
+        self._bounds: dict[str, dict[str, None]] = {}
+        self._loaded: dict[str, dict[tuple[int, int], Any]] = {}
+        self._until_ns: dict[tuple[str, int], int] = {}
+
+    @on("fuxi.service_wanted")
+    def _wanted(self, now_ns: int, fact: Any) -> None:
+        if fact.has_partitions:
+            self._bounds.setdefault(fact.app, {"": None})
+
+    @on("fuxi.service_lease")
+    def _leased(self, now_ns: int, fact: Any) -> None:
+        self._until_ns[fact.app, fact.worker] = fact.until_ns
+
+    @on("fuxi.partition_loaded")
+    def _load(self, now_ns: int, fact: Any) -> None:
+        self._bounds.get(fact.app, {}).update({fact.low: None, fact.high: None})
+        self._loaded.setdefault(fact.app, {})[fact.partition, fact.token] = fact
+
+    @on("fuxi.partition_unloaded")
+    def _unload(self, now_ns: int, fact: Any) -> None:
+        self._loaded.get(fact.app, {}).pop((fact.partition, fact.token), None)
+
+    @on("fuxi.app_ended")
+    def _stopped(self, now_ns: int, fact: Any) -> None:
+        self._bounds.pop(fact.app, None)
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The keys that nobody serves."""
+        for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
+            loaded = self._loaded.get(app, {}).values()
+            served = [one for one in loaded if self._until_ns.get((app, one.worker), 0) > now_ns]
+            for key in bounds:
+                self.evaluated += 1
+                if not any(one.low <= key and (not one.high or key < one.high) for one in served):
+                    yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
+
+
+class WorkersAreReplaced(Promises):
+    """FX7n: judged at the end of the run, when the FuxiMaster says which requests wait, and why."""
+
+    id = "FX7n"
+    needs = ("fuxi-service", "ots", "ecs")
+    claim = "with a healthy core, each role of a service has all its workers again, or Fuxi says what it waits for"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._wanted: dict[tuple[str, int], int] = {}
+        self._running: dict[Name, None] = {}
+        self._overdue: dict[Any, str] = {}
+
+    @on("fuxi.service_wanted")
+    def _described(self, now_ns: int, fact: Any) -> None:
+        self._wanted[fact.app, fact.unit] = fact.instances
+
+    @on("fuxi.app_submitted")
+    def _submitted(self, now_ns: int, fact: Any) -> None:
+        if fact.app_kind == "service":
+            # Unit 0 is its master.
+            self._wanted[fact.app, 0] = 1
+
+    @on("fuxi.app_ended")
+    def _stopped(self, now_ns: int, fact: Any) -> None:
+        self._wanted = {role: count for role, count in self._wanted.items() if role[0] != fact.app}
+
+    @on("fuxi.process_started")
+    def _started(self, now_ns: int, fact: Any) -> None:
+        self._running[name_of(fact)] = None
+
+    @on("fuxi.process_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self._running.pop(name_of(fact), None)
+
+    @on("hardware.machine_crashed", "hardware.machine_switched_off")
+    def _crashed(self, now_ns: int, fact: Any) -> None:
+        self._running = {name: None for name in self._running if name[0] != fact.machine}
+
+    @on("fuxi.units_wanted")
+    def _waits(self, now_ns: int, fact: Any) -> None:
+        self._overdue.pop((fact.app, fact.unit), None)
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The roles that lack workers."""
+        self._overdue.clear()
+        for role, wanted in self._wanted.items() if _can_recover(self.core) else ():
+            self.evaluated += 1
+            count = sum(name[1:3] == role for name in self._running)
+            if count < wanted:
+                yield Open(role, f"unit {role[1]} of {role[0]} has {count} of {wanted} processes")
+
+    def overdue(self, now_ns: int, promise: Open, text: str) -> None:
+        """Keep it for the end."""
+        self._overdue[promise.key] = text
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the roles for which no request waits."""
+        for text in self._overdue.values():
+            self.broken(now_ns, f"{text}, and no request for more waits")
+
+
+class RequestsAreAnswered(Invariant):
+    """FX7r: NW15 for the clients of a service."""
+
+    id = "FX7r"
+    needs = ("fuxi-service",)
+    claim = "with a healthy core, new requests to a service are answered"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__()
+        self._core = core
+        self._from_ns = core.healed_ns + core.bound_ns
+        # The parts of the key space that clients ask, and whether a request that began in the healthy core was answered.
+        self._is_served: dict[tuple[str, int], bool] = {}
+
+    @on("fuxi.service_request")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        core, place = self._core, (fact.load, fact.place)
+        is_served = fact.ok and fact.start_ns >= core.healed_ns
+        self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
+        self.evaluated += is_served
+        if not fact.ok and fact.start_ns >= self._from_ns and _can_recover(core):
+            self.broken(now_ns, f"a request of {fact.load}, begun in a healthy core, failed after {fact.tries} tries")
+
+    @on("run.unfinished")
+    def _open(self, now_ns: int, fact: Any) -> None:
+        core = self._core
+        waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
+        is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns
+        if is_late and _can_recover(core):
+            self.broken(now_ns, f"a request of {fact.load} has waited {waited_ns / 1e9:.1f} s in a healthy core")
+
+    def settled(self, now_ns: int) -> bool:
+        """Each part of the key space has answered in the healthy core."""
+        return bool(self._is_served) and all(self._is_served.values())

@@ -1,0 +1,190 @@
+"""Checks of the section ``fuxi``: machines offer resources, masters and workers fit on them, packages exist."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.resources import (
+    CARD,
+    CPU,
+    GPU,
+    MEMORY,
+    MILLICORES,
+    PHYSICAL,
+    Dimensions,
+    Vector,
+    fits,
+    gpu_of,
+    gpus_in_words,
+)
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.runtime.lint import KeyPath, Problem, nearest
+from feitian_sim.scenario.partial_scenario import Draft
+
+
+def fuxi_is_possible(draft: Draft) -> Iterator[Problem]:
+    """Machines offer resources, and there are enough for the FuxiMasters and for an application master."""
+    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
+        return
+    fuxi = fuxi.in_cluster(cluster)
+    if fuxi.masters > cluster.server_count:
+        message = f"{fuxi.masters} FuxiMasters need as many machines; the cluster has {cluster.server_count}"
+        yield draft.problem(("fuxi", "masters"), message)
+    reserved, offered = fuxi.resources, offers(fuxi, cluster)
+    cores, memory = (max(getattr(kind.machine, key) for kind in cluster.kinds) for key in ("cores", "memory"))
+    if reserved.reserved_cores >= cores:
+        message = f"nothing is left to hand out: machines have {cores} cores"
+        yield draft.problem(("fuxi", "resources", "reserved_cores"), message)
+    elif reserved.reserved_memory >= memory:
+        message = f"nothing is left to hand out: machines have {rounded_size(memory)} of memory"
+        yield draft.problem(("fuxi", "resources", "reserved_memory"), message)
+    elif not any(fits(fuxi.master_unit, there) for there, _ in offered):
+        most = max(there for there, _ in offered)
+        words = f"{most[0] / MILLICORES:g} cores and {rounded_size(most[1])}"
+        message = f"no machine could run an application's master: each offers {words}"
+        yield draft.problem(("fuxi", "application_master"), message)
+    if fuxi.packages and draft.scenario.pangu is None:
+        yield draft.problem(("fuxi", "packages"), "packages are kept in the file system: add pangu:")
+
+
+def jobs_fit_a_machine(draft: Draft) -> Iterator[Problem]:
+    """A worker of each task and of each role that the scenario describes fits on a machine."""
+    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine")):
+        return
+    fuxi = fuxi.in_cluster(cluster)
+    dimensions = fuxi.resources.dimensions
+    there = [capacity for capacity, _ in offers(fuxi, cluster)]
+    for path, load in draft.items("load"):
+        for number, choice in enumerate(getattr(load, "jobs", ())):
+            for resource, message in _too_large(amounts_of_shape(choice.job), there, dimensions):
+                yield draft.problem((*_place_of_job(draft, (*path, "jobs", number)), resource), message)
+            for name, task in getattr(choice.job, "tasks", {}).items():
+                for resource, message in _too_large(task.resources.amounts(), there, dimensions):
+                    where = _written(draft, (*path, "jobs", number), ("tasks", name, "resources", resource))
+                    yield draft.problem(where, message)
+        for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
+            for resource, message in _too_large(role.resources.amounts(), there, dimensions):
+                yield draft.problem((*path, "service", "roles", name, "resources", *_key_of(resource)), message)
+
+
+def service_workers(draft: Draft) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
+    """The workers that services get from Fuxi: the key of their resources, the service, and the amounts of one."""
+    scenario = draft.scenario
+    if scenario.ots is not None and draft.sound(("ots",)):
+        yield ("ots", "resources"), "ots", scenario.ots.resources.amounts()
+    if scenario.ecs is not None and draft.sound(("ecs",)):
+        yield ("ecs", "hosts", "resources"), "ecs", scenario.ecs.hosts.resources_in(scenario.cluster).amounts()
+    if scenario.odps is not None and draft.sound(("odps",)):
+        yield ("odps", "worker"), "odps", scenario.odps.worker.amounts()
+
+
+def service_workers_fit_a_machine(draft: Draft) -> Iterator[Problem]:
+    """A worker of each service fits on a machine."""
+    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    if fuxi is None or not draft.sound(("fuxi",), ("cluster",)):
+        return
+    fuxi = fuxi.in_cluster(cluster)
+    there = [capacity for capacity, _ in offers(fuxi, cluster)]
+    for path, service, amounts in service_workers(draft):
+        for resource, message in _too_large(amounts, there, fuxi.resources.dimensions):
+            # The checks of OTS and ECS count the workers that have room, which covers the physical resources.
+            if service == "odps" or resource not in fuxi.resources.dimensions.names:
+                yield draft.problem((*path, *_key_of(resource)), message)
+
+
+def amounts_of_shape(job: Any) -> dict[str, int]:
+    """The resources of each worker of a job that is described by its shape; empty for other jobs."""
+    return {CPU: max(1, round(job.cpu * MILLICORES)), MEMORY: job.memory} if hasattr(job, "cpu") else {}
+
+
+def offers(fuxi: FuxiConfig, cluster: ClusterConfig) -> list[tuple[Vector, int]]:
+    """The resources of a machine of each kind, and the number of these machines. ``fuxi``: as it is in the cluster."""
+    return [(fuxi.resources.capacity(kind.machine), kind.count) for kind in cluster.kinds]
+
+
+def _too_large(asked: Mapping[str, int], there: Sequence[Vector], dimensions: Dimensions) -> Iterator[tuple[str, str]]:
+    """The resources of which a worker needs more than any machine offers, each with a message."""
+    is_refused = False
+    asked = dimensions.with_known_models(asked)
+    for resource, amount in asked.items():
+        if is_refused and resource.startswith(gpu_of("")):
+            # That there are too few of any model was said.
+            continue
+        place = dimensions.names.index(resource) if resource in dimensions.names else -1
+        most = max(capacity[place] for capacity in there) if place >= 0 else 0
+        if amount > most:
+            is_refused = True
+            yield resource, _too_much(resource, amount, most)
+        elif place < 0:
+            is_refused = True
+            yield resource, f"there is no resource {resource!r}: see fuxi.resources.virtual"
+    if not is_refused and not any(fits(dimensions.vector(asked), capacity) for capacity in there):
+        yield next(iter(asked)), "no kind of machine offers all that a worker needs, though each resource is on some"
+
+
+def packages_are_somewhere(draft: Draft) -> Iterator[Problem]:
+    """Each package that workers need is a package of the cell or a file of Pangu."""
+    fuxi = draft.scenario.fuxi
+    if fuxi is None or not draft.sound(("fuxi",), ("pangu",)):
+        return
+    known = f"packages of the cell: {', '.join(fuxi.packages)}" if fuxi.packages else "fuxi.packages has none"
+    for path, load in draft.items("load"):
+        for where, name in _packages(draft, path, load):
+            if isinstance(name, str) and name and name not in fuxi.packages and not name.startswith("/"):
+                near = nearest(name, fuxi.packages)
+                hint = f"; did you mean {near}?" if near else ""
+                message = f"there is no package {name!r}{hint} ({known}; a file of Pangu has a path: /apps/{name})"
+                yield draft.problem(where, message)
+
+
+def _packages(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
+    """Each package that a load's workers need, and where it stands."""
+    yield (*path, "package"), getattr(load, "package", "")
+    for number, choice in enumerate(getattr(load, "jobs", ())):
+        job = _place_of_job(draft, (*path, "jobs", number))
+        yield (*job, "package"), getattr(choice.job, "package", "")
+        for name, task in getattr(choice.job, "tasks", {}).items():
+            yield (*job, "tasks", name, "package"), task.package
+    for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
+        yield (*path, "service", "roles", name, "package"), role.package
+
+
+def _written(draft: Draft, number: KeyPath, below: KeyPath) -> KeyPath:
+    """The key path of a task's resource."""
+    return (*_place_of_job(draft, number), *below[:-1], *_key_of(str(below[-1])))
+
+
+def _key_of(resource: str) -> KeyPath:
+    """The key by which a worker's need of a resource is written."""
+    if resource.startswith(gpu_of("")):
+        return ("gpu_model",)
+    return (resource,) if resource in (*PHYSICAL, GPU) else ("virtual", resource)
+
+
+def _place_of_job(draft: Draft, number: KeyPath) -> KeyPath:
+    """The key path of a job: under ``job``, or the item of the list itself."""
+    said: Any = draft.source.data
+    for part in number:
+        said = said[part]
+    # A class of the user's own is a text, and may well have "job" in its name.
+    return (*number, "job") if isinstance(said, Mapping) and "job" in said else number
+
+
+def _too_much(resource: str, amount: int, most: int) -> str:
+    if resource == CPU:
+        return f"a worker needs {amount / MILLICORES:g} cores, and a machine offers {most / MILLICORES:g}"
+    if resource == GPU:
+        return (
+            f"a worker needs {gpus_in_words(amount)}, and a machine has {most / CARD:g} at most: see cluster.machine.gpus"
+        )
+    if resource.startswith(gpu_of("")):
+        model = resource.removeprefix(gpu_of(""))
+        return f"a worker needs {gpus_in_words(amount)} of the model {model}, and a machine has {most / CARD:g} at most"
+    if resource in PHYSICAL:
+        return f"a worker needs {rounded_size(amount)} of {resource}, and a machine offers {rounded_size(most)}"
+    return f"a worker needs {amount} of {resource}, and a machine offers {most}: see fuxi.resources.virtual"

@@ -1,0 +1,1 @@
+"""Loads of Fuxi: jobs, job traces, and requests to a partitioned service."""

@@ -1,0 +1,137 @@
+"""Configuration of ``fuxi-jobs`` and ``fuxi-trace``: jobs submitted to Fuxi, generated or replayed from a trace."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal
+
+from pydantic import BeforeValidator, Field, model_validator
+
+from feitian_sim.fuxi.loads.job_templates import Choice
+from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, StrictModel, written
+from feitian_sim.workloads.paced_config import Arrival, Load, PacedLoad
+from feitian_sim.workloads.traces import FORMATS
+
+
+def _as_tuple(value: Any) -> Any:
+    return (value,) if isinstance(value, str) else value
+
+
+class FuxiJobsLoad(PacedLoad):
+    """Jobs submitted at random or constant intervals (open), or with a constant number running (closed)."""
+
+    kind: Literal["fuxi-jobs"]
+    jobs: tuple[Choice, ...] = Field(
+        min_length=1,
+        description="Jobs to submit, with a weight if needed: {weight: 2, job: ...}. A job is a description, a file "
+        "with one ({kind: file, file: job.yaml}), a benchmark (wordcount, terasort, sort), or a "
+        "user-defined class: file.py:Class, {kind: file.py:Class, ...fields}.",
+    )
+    order: Literal["random", "in-turn"] = Field(
+        default="random", description="Choice of the next job: random by weight, or in turn; default random."
+    )
+    time_limit: DurationDistribution | None = Field(
+        default=None,
+        description="The user stops a job that has not ended this long after it was accepted; it then counts as failed. "
+        "Default: no limit.",
+    )
+
+
+class TraceWindow(StrictModel):
+    """The part of a trace that is replayed."""
+
+    start: Duration | None = Field(
+        default=None, description="Time of the trace at which the load starts. Default: the arrival of its first job."
+    )
+    length: Duration | None = Field(
+        default=None, gt=0, description="Length of the window: only jobs that arrive in it are used. Default: all."
+    )
+
+
+TraceKind = Literal["alibaba-2018", "alibaba-hour", "alibaba-2017", "alibaba-gpu", "wfformat", "swim", "tpch", "swf"]
+
+
+class FuxiTraceLoad(Load):
+    """Replay of a job trace: each job is submitted at its arrival time."""
+
+    kind: Literal["fuxi-trace"]
+    format: TraceKind = Field(description=f"Format of the files: {', '.join(FORMATS)}.")
+    file: Annotated[tuple[str, ...], BeforeValidator(_as_tuple)] = Field(
+        min_length=1,
+        description="Trace files, plain or .gz, one or several. They are searched beside the scenario, then in --data "
+        "DIR, $FEITIAN_DATA, ../shared/data.",
+    )
+    on_bad_row: Literal["error", "drop"] = Field(
+        default="error",
+        description="What to do with a row that cannot be read: refuse the file (error), or skip the row and count it "
+        "(drop).",
+    )
+    window: TraceWindow = Field(
+        default_factory=TraceWindow, description="Part of the trace that is replayed. Default: all of it."
+    )
+    sample: Ratio = Field(
+        default=1.0, gt=0, description="Share of the jobs that is replayed, chosen by a hash of their names; default all."
+    )
+    limit: int | None = Field(
+        default=None, ge=1, description="Largest number of jobs; the first ones are used. Default: no limit."
+    )
+    time_scale: float = Field(
+        default=1.0, gt=0, description="Factor for the times between arrivals: 0.5 doubles their rate; default 1."
+    )
+    duration_scale: float = Field(default=1.0, gt=0, description="Factor for the durations of instances; default 1.")
+    instances_per_worker: float = Field(
+        default=1.0,
+        ge=1,
+        description="Number of instances of a task that ran one after the other on each worker (mean), in traces "
+        "whose durations are those of whole tasks; an instance takes its share of the duration. Default "
+        "1: all ran at the same time, the most work that the trace can mean. Source: not in the traces; "
+        "in production 2.6 (VLDB 2014, table 1).",
+    )
+    shortest: Duration = Field(
+        default=written("500ms"),
+        gt=0,
+        description="Duration used for tasks whose duration in the trace is 0; default 500ms. Source: half of a tick "
+        "of the traces' clocks.",
+    )
+    rate: Bandwidth = Field(
+        default=written("50MB/s"),
+        gt=0,
+        description="Data that an instance processes per time, in traces that have bytes and no durations; default "
+        "50MB/s. Source: own assumption, half of a disk's speed.",
+    )
+    reads: Literal["dataset", "nothing"] | None = Field(
+        default=None,
+        description="Input of jobs for which the trace gives bytes: files of pangu.dataset, chosen by the name of the "
+        "input and read where they are stored; or nothing, so that the bytes only take time. Default: the "
+        "dataset, if there is one. Source: F8.",
+    )
+    memory: Ratio = Field(
+        default=0.01,
+        gt=0,
+        description="Share of a machine's memory that a worker requests if the trace does not say; default 1%. "
+        "Source: own assumption, about a core's share of 96.",
+    )
+    user: str = Field(default="trace", description="User of the jobs; default trace. Source: none.")
+    group: str = Field(default="", description="Quota group; default: the user's. Source: F2.")
+    priority: int = Field(default=0, description="Larger is more urgent; default 0. Source: none.")
+    package: str = Field(default="", description="Package that a worker's machine must download first; default: none.")
+    arrival: Arrival | None = Field(
+        default=None, description="Arrivals of the jobs, instead of the trace's times: {kind: poisson, rate: 2/s}."
+    )
+    clients: int | None = Field(
+        default=None, ge=1, description="Number of jobs that are kept running, instead of the trace's times (count)."
+    )
+    ramp: Duration = Field(
+        default=written("0s"),
+        description="With clients: their first jobs are spread evenly over this time; default 0s, all at once. "
+        "Source: none.",
+    )
+
+    @model_validator(mode="after")
+    def _one_pace(self) -> FuxiTraceLoad:
+        if self.arrival is not None and self.clients is not None:
+            raise ValueError("a load is open (arrival) or closed (clients), not both")
+        if self.ramp and self.clients is None:
+            raise ValueError("ramp needs clients: without them the trace or arrival says when jobs come")
+        if self.time_scale != 1 and (self.arrival is not None or self.clients is not None):
+            raise ValueError("time_scale needs the trace's own times: leave out arrival and clients")
+        return self

@@ -1,0 +1,330 @@
+"""Loads of Fuxi jobs: a client process of the job's user submits each job and waits for its end.
+
+Every job is accounted for: refused, finished, failed, or still running. An accepted job must be known to the FuxiMaster
+that is active at the end, whichever masters died in between.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from functools import partial
+
+from feitian_sim.fuxi.facts import AppEnded
+from feitian_sim.fuxi.job.description import JobDescription
+from feitian_sim.fuxi.job.plan import JobPlan, plan_of
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+from feitian_sim.fuxi.loads.custom_jobs import OwnJob
+from feitian_sim.fuxi.loads.facts import JobRefused, JobStopAsked, LoadAccount, TraceDropped, TraceNoted, TraceRead
+from feitian_sim.fuxi.loads.job_client import JobClient, JobTaker
+from feitian_sim.fuxi.loads.job_templates import JobChoice, JobFile, PaperJob, SortJob
+from feitian_sim.fuxi.loads.trace_inputs import Inputs, inputs_of
+from feitian_sim.fuxi.loads.trace_plans import MachineSize, TraceArrival, arrivals_of
+from feitian_sim.fuxi.messages import Status, Submitted
+from feitian_sim.fuxi.wiring import FuxiCell
+from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Simulation, Unfinished
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import RequestEnded
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.trace_span import AFTER_THE_END, outside_the_run
+from feitian_sim.workloads.traces import Selection, TraceAccount, TraceReading, read_jobs
+
+#: Client processes of one user that submit jobs, each on its own machine as far as there are enough.
+_SUBMITTERS = 16
+#: Bytes of a submitted job description: its header, and each task.
+_HEAD_BYTES, _TASK_BYTES = 1024, 256
+#: Pause after a refusal, which comes at once. Without it, refusals would stop the clock in a closed load.
+_BREATH_NS = SECOND
+
+
+class Submissions:
+    """The submitted jobs of one load, and the state of each."""
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        self._sim: Simulation = context.sim
+        self._name = name
+        self.cell: JobTaker = context.cell(FuxiCell)
+        self._machines = context.datacenter.client_machines or context.datacenter.machines
+        self._clients: dict[str, list[JobClient]] = {}
+        self._count = 0
+        self.refused = 0
+        self.finished = 0
+        self.failed = 0
+        #: Jobs that the FuxiMaster has not answered, and jobs that it has accepted and whose end is not known yet; each
+        #: with the time since when.
+        self._asked: dict[str, int] = {}
+        self._kept: dict[str, int] = {}
+        self._sim.final_probes.append(self._tell)
+
+    def submit(self, plan: JobPlan, group: str, ended: Ended, limit_ns: int | None = None) -> None:
+        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is refused.
+
+        ``limit_ns``: the job is stopped if it has not ended this long after it was accepted.
+        """
+        client = self._client(plan.user)
+        self._count += 1
+        self._asked[plan.name] = self._sim.now
+        size_bytes = _HEAD_BYTES + _TASK_BYTES * len(plan.tasks)
+        taken = partial(self._taken, client, plan.name, ended, limit_ns)
+        client.submit(plan.name, "job", plan, taken, group=group, size_bytes=size_bytes)
+
+    def _client(self, user: str) -> JobClient:
+        clients = self._clients.get(user)
+        if clients is None:
+            places = self._machines[: min(_SUBMITTERS, len(self._machines))]
+            clients = self._clients[user] = [self.cell.client(machine, user) for machine in places]
+        return clients[self._count % len(clients)]
+
+    def _taken(self, client: JobClient, app: str, ended: Ended, limit_ns: int | None, answer: object) -> None:
+        since_ns = self._asked.pop(app)
+        if not isinstance(answer, Submitted):
+            self.refused += 1
+            self._sim.emit(JobRefused(self._name, app, str(answer)))
+            self._sim.emit(RequestEnded(self._name, since_ns, ok=False, error=str(answer)))
+            self._sim.call_later(_BREATH_NS, ended, False)
+            return
+        self._kept[app] = since_ns
+        client.end_of(app, partial(self._ended, app, ended))
+        if limit_ns is not None:
+            self._sim.call_later(limit_ns, self._stop, client, app)
+
+    def _stop(self, client: JobClient, app: str) -> None:
+        if app in self._kept:
+            self._sim.emit(JobStopAsked(self._name, app))
+            client.stop(app, lambda _: None)
+
+    def _ended(self, app: str, ended: Ended, status: object) -> None:
+        ok = isinstance(status, Status) and status.state == "finished"
+        error = "" if ok else (status.why or status.state) if isinstance(status, Status) else str(status)
+        self._sim.emit(RequestEnded(self._name, self._kept.pop(app), ok, error))
+        if ok:
+            self.finished += 1
+        else:
+            self.failed += 1
+        ended(ok)
+
+    # Totals
+
+    @property
+    def _asking(self) -> int:
+        return self._count - self.refused - self.finished - self.failed - len(self._kept)
+
+    def _lost(self) -> list[str]:
+        known = self.cell.known_apps()
+        return [app for app in self._kept if app not in known] if known is not None else []
+
+    def _tell(self) -> None:
+        self._sim.emit(
+            LoadAccount(
+                self._name,
+                self._count,
+                self._asking,
+                self.refused,
+                self.finished,
+                self.failed,
+                len(self._kept),
+                len(self._lost()),
+            )
+        )
+        for app, since_ns in (*self._asked.items(), *self._kept.items()):
+            self._sim.emit(Unfinished(AppEnded.kind, app, self._name, since_ns, 1))
+
+    def check(self) -> list[str]:
+        """Inconsistencies in the totals."""
+        problems = []
+        if self._asking < 0:
+            problems.append(f"load {self._name}: more jobs were answered than {self._count} that were begun")
+        if lost := self._lost():
+            problems.append(f"load {self._name}: the FuxiMaster has lost {len(lost)} jobs that it kept: {lost[0]}")
+        return problems
+
+
+class FuxiJobs:
+    """A load of generated jobs (``fuxi-jobs``)."""
+
+    def __init__(self, config: FuxiJobsLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim = context.sim
+        self._submissions = Submissions(context, self.name)
+        cell = self._submissions.cell
+        self._own = context.programs
+        self._makers = [self._maker(choice, context) for choice in config.jobs]
+        capacities = [cell.capacity_of(machine) for machine in context.datacenter.machines]
+        self._largest = list(dict.fromkeys(capacities))
+        self._dimensions = cell.config.resources.dimensions
+        self._choice = context.stream(self.name, "jobs", "choice")
+        self._limits = context.stream(self.name, "jobs", "time-limit")
+        total = plain_sum(choice.weight for choice in config.jobs)
+        self._bounds = [
+            plain_sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
+        ]
+        self._number = 0
+        # Plan each job once now, so that a job that cannot run here is refused before the simulation starts.
+        for maker in self._makers:
+            self._plan(maker(0, "check"))
+        self._pace = Pace.of(context, self.name, self._begin, config)
+
+    def _maker(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
+        """Makes the job of a number, with draws for that purpose."""
+        job = choice.job
+        if isinstance(job, PaperJob | SortJob):
+            base = job.name or job.kind
+            return lambda number, purpose: job.job(
+                self._named(base, number), context.stream(self.name, f"job-{number}", purpose)
+            )
+        if isinstance(job, OwnJob):
+            return lambda number, purpose: self._own_job(job, number, context, purpose)
+        if isinstance(job, JobFile):
+            described = job.read(context.data_file(job.file))
+            base = job.name or described.name
+        else:
+            described = job if isinstance(job, JobDescription) else job.job()
+            base = described.name
+        return lambda number, purpose: described.model_copy(update={"name": self._named(base, number)})
+
+    def _own_job(self, job: OwnJob, number: int, context: LoadContext, purpose: str) -> JobDescription:
+        described = job.job(self._own.get(job.key), number, context.stream(self.name, f"job-{number}", purpose))
+        return described.model_copy(update={"name": self._named(described.name, number)})
+
+    def _named(self, base: str, number: int) -> str:
+        return f"{self.name}.{base}-{number}"
+
+    def _plan(self, job: JobDescription) -> JobPlan:
+        return plan_of(job, self._dimensions, self._largest, programs=self._own)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._pace.start)
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        number = self._number
+        self._number += 1
+        if self.config.order == "in-turn":
+            place = number % len(self._makers)
+        else:
+            draw = self._choice.uniform()
+            place = next((at for at, bound in enumerate(self._bounds) if draw < bound), len(self._bounds) - 1)
+        job = self._makers[place](number, "time")
+        limit = self.config.time_limit
+        self._submissions.submit(self._plan(job), job.group, ended, None if limit is None else limit.sample(self._limits))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check() + self._submissions.check()
+
+
+class FuxiTrace:
+    """A load that replays a job trace (``fuxi-trace``)."""
+
+    def __init__(self, config: FuxiTraceLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim = context.sim
+        self._submissions = Submissions(context, self.name)
+        paths = [context.data_file(name) for name in config.file]
+        window = Selection(config.window.start, config.window.length, config.sample, config.limit)
+        reading = read_jobs(config.format, paths, window, keep_going=config.on_bad_row == "drop")
+        self._account = reading.account
+        size, inputs = self._size(context), self._inputs(context)
+        own_pace = config.arrival is not None or config.clients is not None
+        end_ns = None if own_pace or context.duration_ns is None else context.duration_ns - config.start
+        self._arrivals = arrivals_of(reading.jobs, config, size, self._account, f"{self.name}.", inputs, end_ns)
+        if not self._arrivals:
+            raise ScenarioError(self._nothing_runs(reading, context.duration_ns))
+        self._jobs = iter(self._arrivals)
+        self._pace = self._own_pace(context)
+
+    def _nothing_runs(self, reading: TraceReading, duration_ns: int | None) -> str:
+        files = ", ".join(self.config.file)
+        if duration_ns is None or AFTER_THE_END not in self._account.dropped:
+            return f"load {self.name}: no machine has what any job of {files} asks for"
+        why = ", ".join(f"{count} {reason}" for reason, count in sorted(self._account.dropped.items()))
+        times_ns = [reading.start_ns + job.arrive_ns for job in reading.jobs]
+        config = self.config
+        where = outside_the_run(times_ns, reading.start_ns, config.start, duration_ns, "window.start", config.time_scale)
+        return f"load {self.name}: no job of {self._account.rows} rows of {files} comes in this run ({why}): {where}"
+
+    def _inputs(self, context: LoadContext) -> Inputs | None:
+        """The input files of jobs: from the dataset, if there is one and the scenario does not say otherwise."""
+        cell, reads = context.cells.find(PanguCell), self.config.reads
+        has_dataset = cell is not None and cell.dataset_paths() > 0
+        if reads == "nothing" or (reads is None and not has_dataset):
+            return None
+        if cell is None or not has_dataset:
+            raise ScenarioError(f"load {self.name}: its jobs read the dataset, but there is none: add pangu.dataset")
+        return inputs_of(cell.dataset_paths(), cell.dataset_path, cell.dataset_size_bytes)
+
+    def _size(self, context: LoadContext) -> MachineSize:
+        cell = self._submissions.cell
+        dimensions = cell.config.resources.dimensions
+        capacities = dict.fromkeys(cell.capacity_of(machine) for machine in context.datacenter.machines)
+        memory_bytes = max(kind.machine.memory for kind in context.datacenter.config.kinds)
+        return MachineSize(dimensions, memory_bytes, tuple(capacities))
+
+    def _own_pace(self, context: LoadContext) -> Pace | None:
+        """The load's own arrivals or clients, instead of the trace's times; for traces without arrival times, too."""
+        config = self.config
+        if config.arrival is None and config.clients is None:
+            return None
+        return Pace(
+            context,
+            self.name,
+            self._begin,
+            workers=config.clients,
+            arrival=config.arrival,
+            ramp_ns=config.ramp,
+            limit=len(self._arrivals),
+        )
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        tell_account(self._sim, self.name, self._account)
+        if self._pace is not None:
+            self._sim.call_at(self.config.start, self._pace.start)
+        else:
+            self._next(iter(self._arrivals))
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        self._submissions.submit(next(self._jobs).plan, self.config.group, ended)
+
+    def _next(self, arrivals: Iterator[TraceArrival]) -> None:
+        """Schedule the next arrival only: a whole day of arrivals would fill the event queue."""
+        arrival = next(arrivals, None)
+        if arrival is not None:
+            self._sim.call_at(self.config.start + arrival.after_ns, self._arrive, arrival, arrivals)
+        else:
+            self._sim.final_probes.append(lambda: self._sim.emit(LoadComplete(self.name)))
+
+    def _arrive(self, arrival: TraceArrival, arrivals: Iterator[TraceArrival]) -> None:
+        self._submissions.submit(arrival.plan, self.config.group, _nothing)
+        self._next(arrivals)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        balanced = [] if self._account.balanced() else [f"load {self.name}: rows of the trace are not accounted for"]
+        return balanced + (self._pace.check() if self._pace is not None else []) + self._submissions.check()
+
+
+def tell_account(sim: Simulation, load: str, account: TraceAccount) -> None:
+    """Publish how many rows of a trace were used, dropped and corrected."""
+    dropped = sum(account.dropped.values())
+    counts = (account.rows, account.kept, dropped, account.jobs, account.tasks, account.instances, account.edges)
+    sim.emit(TraceRead(load, *counts))
+    for why, rows in sorted(account.dropped.items()):
+        sim.emit(TraceDropped(load, why, rows))
+    for what, rows in sorted(account.noted.items()):
+        sim.emit(TraceNoted(load, what, rows))
+
+
+def _nothing(ok: bool) -> None:
+    """The submissions count the results."""

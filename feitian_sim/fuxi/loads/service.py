@@ -1,0 +1,101 @@
+"""Load of requests to a service of Fuxi: open or closed, each for one key, repeated until the key's owner answers.
+
+Client processes share the requests; each keeps a partition table and reads it again when it was wrong. A request needs
+no SimPy process: a choice of the key, a few callbacks, one fact at its end.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+
+from feitian_sim.fuxi.facts import AppSubmitted
+from feitian_sim.fuxi.loads.facts import ServiceAccount, ServiceRequest
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
+from feitian_sim.fuxi.messages import Submitted
+from feitian_sim.fuxi.service.client import ServiceClient
+from feitian_sim.fuxi.service.messages import Answered
+from feitian_sim.fuxi.service.table import integer_key
+from feitian_sim.fuxi.wiring import FuxiCell
+from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.kuafu import Endpoint
+from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.popularity import Chooser
+
+
+class FuxiService:
+    """One load: a service and its clients."""
+
+    def __init__(self, config: FuxiServiceLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim: Simulation = context.sim
+        fuxi = context.cell(FuxiCell)
+        nuwa = context.cell(NuwaCell)
+        of = config.service.partitions
+        assert of is not None, "the configuration has looked"
+        self._bounds = [of.keys * place // of.count for place in range(of.count + 1)]
+        self._chooser = Chooser(config.popularity)
+        self._draws = context.stream(self.name, "requests", "key")
+        self._submitter = fuxi.client(context.client_machine(0), config.service.user)
+        self._clients: list[ServiceClient] = []
+        for number, endpoint in enumerate(context.endpoints(self.name, config.processes, config.service.user)):
+            session = partial(self._session, nuwa, endpoint, number)
+            self._clients.append(ServiceClient(endpoint, session, config.service.name, fuxi.config.services.client))
+        self._pace = Pace.of(context, self.name, self._begin, config)
+        self._sim.final_probes += (self._tell, self._pace.tell_account)
+
+    def _session(self, nuwa: NuwaCell, endpoint: Endpoint, number: int, session: int) -> NuwaClient:
+        return nuwa.client(endpoint.owner, endpoint.machine, f"{self.name}-{number}.{session}", first=number)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._submit)
+        self._sim.call_at(self.config.start + self.config.warm, self._pace.start)
+
+    def _submit(self) -> None:
+        service = self.config.service
+        number = self._sim.unfinished.begin(self._sim.now, AppSubmitted.kind, service.name, self.name)
+        self._submitter.submit(service.name, "service", service, partial(self._submitted, number), group=service.group)
+
+    def _submitted(self, number: int, answer: object) -> None:
+        self._sim.unfinished.end(number)
+        if not isinstance(answer, Submitted):
+            raise ScenarioError(f"load {self.name}: the service {self.config.service.name} is refused: {answer}")
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        config, draws = self.config, self._draws
+        place = self._chooser.position(draws.uniform(), len(self._bounds) - 1)
+        low, high = self._bounds[place], self._bounds[place + 1]
+        key = integer_key(min(low + int(draws.uniform() * (high - low)), high - 1))
+        write = draws.uniform() < config.writes
+        now_ns = self._sim.now
+        number = self._sim.unfinished.begin(now_ns, ServiceRequest.kind, "write" if write else "read", self.name)
+        done = partial(self._ended, number, place, write, now_ns, ended)
+        client = self._clients[worker % len(self._clients)]
+        until_ns = now_ns + config.deadline
+        client.ask(key, done, write=write, size_bytes=config.request_size, until_ns=until_ns)
+
+    def _ended(
+        self, number: int, place: int, write: bool, start_ns: int, ended: Ended, answered: Answered | None, tries: int
+    ) -> None:
+        ok = answered is not None and answered.ok
+        self._sim.unfinished.end(number)
+        self._sim.emit(ServiceRequest(self.name, place, write, start_ns, tries, ok))
+        ended(ok)
+
+    def _tell(self) -> None:
+        pace = self._pace
+        retries = sum(client.retries for client in self._clients)
+        reads = sum(client.reads for client in self._clients)
+        self._sim.emit(ServiceAccount(self.name, pace.begun, pace.succeeded, pace.failed, pace.in_flight, retries, reads))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()

@@ -1,0 +1,364 @@
+"""Invariants of Nuwa's servers: their tree, sessions, watches and locks.
+
+The tree is compared with a small reference model, command by command and at each recovery.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.nuwa.invariants.tree_model import TreeModel
+
+#: Results that show the state of the tree.
+_TELLING = ("", "no-node", "exists", "bad-version", "not-empty")
+_TRUE_RATE_PPB = 1_000_000_000
+_READS = ("get", "stat", "names", "values")
+
+
+class TreeIsAsCommanded(Invariant):
+    """NW8: the tree (with NW9 and NW12: ephemeral files, repeated commands)."""
+
+    id = "NW8"
+    needs = ("nuwa",)
+    is_built_on = True
+    claim = "every server answers each command by the rules of the tree, and like every other server"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.model = TreeModel()
+
+    @on("nuwa.founded")
+    def _founded(self, now_ns: int, fact: Any) -> None:
+        self.model.found(fact.path, fact.value, fact.version, fact.session)
+        self.model.sums[1] = self.model.sum
+
+    @on("nuwa.session_founded")
+    def _session(self, now_ns: int, fact: Any) -> None:
+        if fact.session < 0:
+            self.model.sessions[fact.session] = None
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        model = self.model
+        if fact.slot > model.slot:
+            expected = model.predict(fact)
+        else:
+            expected = model.answers.get(fact.slot, ("nothing", ""))
+        # The text that explains an error is not compared.
+        if expected[0] != fact.error or (not fact.error and expected[1] != fact.result):
+            found = f"{fact.error or 'ok'} {fact.result}".strip()
+            must = f"{expected[0] or 'ok'} {expected[1]}".strip()
+            text = f"server {fact.server} answered {fact.op} {fact.path} (slot {fact.slot}) with {found}, not with {must}"
+            self.broken(now_ns, text)
+
+
+class CommandsAreAsSent(Invariant):
+    """NW19: validity of consensus. The other invariants of the log take its commands as given."""
+
+    id = "NW19"
+    needs = ("nuwa",)
+    surely_with = ("nuwa-history",)
+    claim = "each change in the log is what its client sent under that number"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sent: dict[tuple[int, int], tuple[Any, ...]] = {}
+
+    @on("nuwa.command_sent")
+    def _asked(self, now_ns: int, fact: Any) -> None:
+        self._sent[fact.session, fact.sequence] = _change_of(fact)
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: Any) -> None:
+        # An attacker's write has no client and no session.
+        if not fact.sequence or fact.error == "session-expired":
+            return
+        self.evaluated += 1
+        found, sent = _change_of(fact), self._sent.get((fact.session, fact.sequence), "nothing")
+        if found != sent:
+            text = f"server {fact.server} applied {found} as number {fact.sequence} of session {fact.session}"
+            self.broken(now_ns, f"{text}, whose client sent {sent}")
+
+
+def _change_of(fact: Any) -> tuple[Any, ...]:
+    return fact.op, fact.path, fact.value, fact.version, fact.ephemeral, fact.sequential
+
+
+class StateIsTheLog(Invariant):
+    """NW13: recovery."""
+
+    id = "NW13"
+    needs = ("nuwa",)
+    claim = "a server that recovers from a snapshot and the rest of the log has the state of the whole log"
+
+    def __init__(self, tree: TreeIsAsCommanded) -> None:
+        super().__init__()
+        self._tree = tree
+
+    @on("nuwa.state")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        expected = self._tree.model.sums.get(fact.slot)
+        if expected is None:
+            return
+        self.evaluated += 1
+        if fact.sum != expected:
+            self.broken(
+                now_ns, f"server {fact.server} has another tree at slot {fact.slot} ({fact.why}) than the log makes"
+            )
+
+
+class ReadsNeverGoBack(Invariant):
+    """NW7: reads of a session are monotonic."""
+
+    id = "NW7"
+    needs = ("nuwa",)
+    claim = "a session's reads never show a state older than one that it has seen"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # The newest slots that each session has seen, and when.
+        self._told: dict[str, list[tuple[int, int]]] = {}
+
+    @on("nuwa.session_opened")
+    def _opened(self, now_ns: int, fact: Any) -> None:
+        # A new session has seen nothing yet.
+        self._told.pop(fact.owner, None)
+
+    @on("nuwa.operation")
+    def _answered(self, now_ns: int, fact: Any) -> None:
+        if fact.error not in _TELLING:
+            return
+        told = self._told.setdefault(fact.owner, [])
+        if fact.op.removeprefix("fresh ") in _READS:
+            self.evaluated += 1
+            # An answer at the same instant as the call may have come after the call.
+            known = next((zxid for since_ns, zxid in reversed(told) if since_ns < fact.start_ns), 0)
+            if fact.zxid < known:
+                text = f"{fact.owner} was shown {fact.path} as of slot {fact.zxid}, having been told of slot {known}"
+                self.broken(now_ns, text)
+        self._note(told, now_ns, fact.zxid)
+
+    @on("nuwa.notice")
+    def _noticed(self, now_ns: int, fact: Any) -> None:
+        self._note(self._told.setdefault(fact.owner, []), now_ns, fact.zxid)
+
+    @staticmethod
+    def _note(told: list[tuple[int, int]], now_ns: int, zxid: int) -> None:
+        if not told or zxid > told[-1][1]:
+            told.append((now_ns, zxid))
+
+
+class NoticesInOrder(Invariant):
+    """NW10: order of notifications."""
+
+    id = "NW10"
+    needs = ("nuwa-history", "lock")
+    claim = "a watch fires once, for a change after the state that its client had read, and notifications come in order"
+
+    def __init__(self, tree: TreeIsAsCommanded) -> None:
+        super().__init__()
+        self._tree = tree
+        self._last: dict[int, int] = {}
+        self._set: dict[tuple[int, int], Any] = {}
+        self._fired: dict[tuple[int, int], None] = {}
+
+    @on("nuwa.watch_set")
+    def _asked(self, now_ns: int, fact: Any) -> None:
+        self._set[fact.session, fact.number] = fact
+
+    @on("nuwa.notice")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        watch = self._set.get((fact.session, fact.number))
+        if watch is None:
+            # The watch was registered before time 0.
+            return
+        if watch.what != "below":
+            if (fact.session, fact.number) in self._fired:
+                self.broken(now_ns, f"watch {fact.number} of {fact.owner} told twice of {fact.path}")
+            self._fired[fact.session, fact.number] = None
+        if fact.zxid < self._last.get(fact.session, 0):
+            self.broken(now_ns, f"{fact.owner} was told of slot {fact.zxid} after slot {self._last[fact.session]}")
+        self._last[fact.session] = fact.zxid
+
+
+class NoticeBeforeEffect(Invariant):
+    """NW10a: a client is notified of a change before it can read the new state, as ZooKeeper guarantees."""
+
+    id = "NW10a"
+    needs = ("nuwa-history",)
+    claim = "a client that watches a file is notified before its server shows it the change, and only of real changes"
+
+    def __init__(self, tree: TreeIsAsCommanded) -> None:
+        super().__init__()
+        self._tree = tree
+        # By client: watches that have not fired, each with the slot shown by the read that set it.
+        self._open: dict[str, dict[int, tuple[str, int]]] = {}
+        self._asked: dict[str, list[tuple[int, str]]] = {}
+        self._fired: dict[tuple[str, int], None] = {}
+
+    @on("nuwa.watch_set")
+    def _set(self, now_ns: int, fact: Any) -> None:
+        if fact.what == "node":
+            self._asked.setdefault(fact.owner, []).append((fact.number, fact.path))
+
+    @on("nuwa.notice")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self._fired[fact.owner, fact.number] = None
+        path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
+        self.evaluated += bool(path)
+        if path and not any(since < slot <= fact.zxid for slot in self._tree.model.changes.get(path, ())):
+            text = f"{fact.owner} was told that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
+            self.broken(now_ns, text)
+
+    @on("nuwa.session_lost")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        self._open.pop(fact.owner, None)
+        self._asked.pop(fact.owner, None)
+
+    @on("nuwa.operation")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
+        if fact.op not in _READS or fact.error not in _TELLING:
+            return
+        for path, since in list(self._open.get(fact.owner, {}).values()):
+            if path != fact.path:
+                continue
+            self.evaluated += 1
+            changed = [slot for slot in self._tree.model.changes.get(path, ()) if since < slot <= fact.zxid]
+            if changed:
+                text = f"{fact.owner} was shown {path} as of slot {fact.zxid} and never told of its change in slot"
+                self.broken(now_ns, f"{text} {changed[0]}")
+        asked = self._asked.get(fact.owner)
+        if asked and asked[0][1] == fact.path and fact.op == "get":
+            number, path = asked.pop(0)
+            if (fact.owner, number) not in self._fired:
+                self._open.setdefault(fact.owner, {})[number] = (path, fact.zxid)
+
+
+class FencedExclusion(Invariant):
+    """NW11: judged at the resource that the lock guards."""
+
+    id = "NW11"
+    needs = ("lock", "pangu")
+    claim = "a resource guarded by a lock accepts work in the order of fencing tokens, and each token has one holder"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._newest: dict[str, int] = {}
+        self._holders: dict[tuple[str, int], str] = {}
+        self._offices: dict[str, tuple[int, str]] = {}
+
+    @on("nuwa.resource_touched")
+    def _touched(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if not fact.accepted:
+            return
+        newest = self._newest.get(fact.lock, -1)
+        if fact.token < newest:
+            self.broken(now_ns, f"{fact.lock} took work of {fact.owner} under token {fact.token} after {newest}")
+        self._newest[fact.lock] = fact.token
+        holder = self._holders.setdefault((fact.lock, fact.token), fact.owner)
+        if holder != fact.owner:
+            self.broken(now_ns, f"{holder} and {fact.owner} hold {fact.lock} under token {fact.token}")
+
+    @on("nuwa.elected")
+    def _elected(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        before, holder = self._offices.get(fact.path, (-1, ""))
+        # A leader that stepped down while it was cut off may be elected again with the same candidacy.
+        if fact.token < before or (fact.token == before and fact.owner != holder):
+            self.broken(
+                now_ns, f"{fact.owner} holds {fact.path} under token {fact.token}, not above {before} of {holder}"
+            )
+        self._offices[fact.path] = (fact.token, fact.owner)
+
+
+class SessionsEndLate(Invariant):
+    """NW9: a session expires only after its timeout."""
+
+    id = "NW9"
+    needs = ("nuwa",)
+    claim = "a session ends when its client closes it, or after the client was silent for the timeout, never earlier"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._timeouts: dict[int, int] = {}
+        self._contact_ns: dict[int, int] = {}
+        self._over: dict[int, None] = {}
+        # The fastest rate of any clock, and how far clocks have jumped: the leader may have used that clock.
+        self._rate_ppb = _TRUE_RATE_PPB
+        self._jumped_ns = 0
+
+    @on("hardware.clock_changed")
+    def _clock(self, now_ns: int, fact: Any) -> None:
+        self._rate_ppb = max(self._rate_ppb, fact.rate_ppb)
+        # Each change of a clock rounds its time to whole nanoseconds.
+        self._jumped_ns += fact.jump_ns + 1
+
+    @on("nuwa.contact")
+    def _met(self, now_ns: int, fact: Any) -> None:
+        self._contact_ns[fact.session] = max(fact.sent_ns, self._contact_ns.get(fact.session, 0))
+
+    @on("nuwa.session_founded")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        self._timeouts[fact.session] = fact.timeout_ns
+
+    @on("nuwa.session_expired")
+    def _declared(self, now_ns: int, fact: Any) -> None:
+        timeout_ns = self._timeouts.get(fact.session)
+        if timeout_ns is not None:
+            self.evaluated += 1
+            if fact.silent_ns < timeout_ns:
+                text = f"session {fact.session} was declared over after {fact.silent_ns} ns of {timeout_ns} ns"
+                self.broken(now_ns, text)
+
+    @on("nuwa.applied")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        # A deposed leader may still declare sessions over. Only applied commands count, at the first server that applies.
+        if fact.op != "end" or fact.value != "expired" or fact.error or fact.session in self._over:
+            return
+        self._over[fact.session] = None
+        timeout_ns = self._timeouts.get(fact.session, 0)
+        silent_ns = now_ns - self._contact_ns.get(fact.session, 0)
+        if silent_ns * self._rate_ppb // _TRUE_RATE_PPB + self._jumped_ns < timeout_ns:
+            text = f"session {fact.session} ended {silent_ns} ns after it was confirmed for {timeout_ns} ns"
+            self.broken(now_ns, text)
+
+
+#: Answers that may replace the first one: the client already has that, or its session is over.
+_OF_NO_EFFECT = ("bad-request", "session-expired")
+
+
+class CommandsOnce(Invariant):
+    """NW12: a client's command, identified by session and number, takes effect at most once.
+
+    Judged by its answers: a second effect shows as another version, another name or "exists". NW8 and NW13 judge that it
+    has no other effects.
+    """
+
+    id = "NW12"
+    needs = ("nuwa",)
+    surely_with = ("nuwa-history",)
+    claim = "a repeated command gets the answer of the first time, at every server and after every restart"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # By session and number: the first slot, and its answer.
+        self._given: dict[tuple[int, int], tuple[int, str, str]] = {}
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: Any) -> None:
+        if not fact.sequence or fact.error in _OF_NO_EFFECT:
+            return
+        key = (fact.session, fact.sequence)
+        slot, error, result = self._given.setdefault(key, (fact.slot, fact.error, fact.result))
+        if slot == fact.slot:
+            return
+        self.evaluated += 1
+        if (error, result) != (fact.error, fact.result):
+            before, now = f"{error or 'ok'} {result}".strip(), f"{fact.error or 'ok'} {fact.result}".strip()
+            text = f"{fact.op} {fact.path}, number {fact.sequence} of session {fact.session}, was answered with {before} "
+            self.broken(now_ns, f"{text}in slot {slot}, with {now} in slot {fact.slot} at server {fact.server}")

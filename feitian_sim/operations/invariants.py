@@ -1,0 +1,204 @@
+"""Liveness invariants of machines that enter and leave service: additions, drains, decommissions and blacklists."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any
+
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.promises import Core, Open, Promises
+from feitian_sim.fuxi.invariants.resources import Name, name_of
+
+_CHUNK_SERVER = "pangu.chunkserver"
+_TUBO = "fuxi.tubo"
+#: Processes that carry out a part of an operation.
+_OPERATORS = ("pangu.master", "fuxi.master", "ecs.master")
+#: A server whose disks are fuller than this may have no room for a replica.
+_FULL_RATIO = 0.9
+
+
+@dataclass(slots=True)
+class _Operation:
+    """The last order for a machine, and what has come of it."""
+
+    action: str
+    #: Steps so far: replicas moved, roles installed.
+    steps: int = 0
+    has_no_work: bool = False
+    has_no_data: bool = False
+    is_blocked: bool = False
+
+
+class OperationsEnd(Promises):
+    """OP1: an operation goes on as long as it makes steps. A drain may be blocked only where no place is left."""
+
+    id = "OP1"
+    needs = ("operations",)
+    claim = "with a healthy core, each addition, drain and decommission of a machine goes on to its end, or says why not"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._width = 0
+        self._operations: dict[str, _Operation] = {}
+        self._off: dict[str, None] = {}
+        self._full: dict[str, bool] = {}
+        self._processes: dict[Name, None] = {}
+        self._closed: list[str] = []
+        self._drain_ns = self._linger_ns = 0
+
+    # Orders and their steps
+
+    @on("operations.ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        self._operations[fact.machine] = _Operation(fact.action)
+
+    @on("pangu.operation_refused")
+    def _refused(self, now_ns: int, fact: Any) -> None:
+        self._operations.pop(fact.server, None)
+
+    def _of(self, machine: str) -> _Operation:
+        """The operation of a machine; one that nobody looks at if it has none."""
+        return self._operations.get(machine) or _Operation("")
+
+    @on("pangu.move")
+    def _moved(self, now_ns: int, fact: Any) -> None:
+        self._of(fact.source).steps += 1
+
+    @on("dayu.installed")
+    def _installed(self, now_ns: int, fact: Any) -> None:
+        self._of(fact.machine).steps += not fact.error
+
+    @on("pangu.drain_blocked")
+    def _blocked(self, now_ns: int, fact: Any) -> None:
+        self._of(fact.server).is_blocked = True
+
+    @on("pangu.drained")
+    def _drained(self, now_ns: int, fact: Any) -> None:
+        self._of(fact.server).has_no_data = True
+
+    @on("fuxi.machine_drained")
+    def _idle(self, now_ns: int, fact: Any) -> None:
+        self._of(fact.machine).has_no_work = True
+
+    # The machines
+
+    @on("hardware.machine_switched_off")
+    def _switched_off(self, now_ns: int, fact: Any) -> None:
+        self._off[fact.machine] = None
+
+    @on("hardware.machine_switched_on")
+    def _switched_on(self, now_ns: int, fact: Any) -> None:
+        self._off.pop(fact.machine, None)
+
+    @on("hardware.disk_use")
+    def _used(self, now_ns: int, fact: Any) -> None:
+        self._full[fact.machine] = fact.used_bytes > _FULL_RATIO * fact.capacity_bytes
+
+    @on("fuxi.process_started")
+    def _started(self, now_ns: int, fact: Any) -> None:
+        self._processes[name_of(fact)] = None
+
+    @on("fuxi.process_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self._processes.pop(name_of(fact), None)
+
+    @on("hardware.machine_crashed")
+    def _crashed(self, now_ns: int, fact: Any) -> None:
+        self._processes = {name: None for name in self._processes if name[0] != fact.machine}
+
+    @on("fuxi.machines_status")
+    def _of_fuxi(self, now_ns: int, fact: Any) -> None:
+        self._drain_ns, self._closed = fact.drain_ns, fact.drained.split()
+
+    @on("pangu.drain_status")
+    def _of_pangu(self, now_ns: int, fact: Any) -> None:
+        self._linger_ns, self._width = fact.linger_ns, fact.width
+
+    # Judging
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The operations on machines of the core that have not ended."""
+        for machine, operation in self._operations.items() if self.core.can_lead(*_OPERATORS) else ():
+            if not self._is_within_core(machine, operation):
+                continue
+            self.evaluated += 1
+            lacks, grace_ns = self._to_join(machine) if operation.action == "add" else self._to_leave(machine, operation)
+            if lacks:
+                text = f"the order to {operation.action} {machine} makes no progress: {lacks}"
+                yield Open((machine, operation.action, operation.steps, lacks), text, grace_ns)
+
+    def _is_within_core(self, machine: str, operation: _Operation) -> bool:
+        """Whether the core has all that an operation needs: packages, and the successor of a server of Nuwa."""
+        core, nuwa = self.core, self.core.roles.get("nuwa.server")
+        is_replaced = nuwa is not None and "dayu.node" in core.roles and machine in nuwa.installed.split()
+        servers = nuwa.placed.split() if nuwa is not None and is_replaced else []
+        has_packages = core.can_lead("dayu.source") or not (is_replaced or operation.action == "add")
+        return has_packages and all(one in core.machines for one in (machine, *servers))
+
+    def _to_join(self, machine: str) -> tuple[str, int]:
+        """The obstacle of an addition, and its grace; empty: nothing."""
+        if machine in self._off:
+            return "it is switched off", 0
+        for role, status in self.core.roles.items():
+            if not status.is_quorum and machine in status.placed.split() and machine not in status.installed.split():
+                return f"{role} is not installed", 0
+        return "Fuxi gives it no work" if machine in self._closed else "", 0
+
+    def _to_leave(self, machine: str, operation: _Operation) -> tuple[str, int]:
+        """The obstacle of a drain or a decommission, and its grace; empty: nothing."""
+        if machine in self._off:
+            return "", 0
+        roles = self.core.roles
+        if _TUBO in roles and "dayu.node" in roles:
+            if any(name[0] == machine for name in self._processes):
+                return "processes of Fuxi's applications run there", self._drain_ns
+            if not operation.has_no_work:
+                return "Fuxi has not drained it", 0
+        if _CHUNK_SERVER not in roles:
+            return "", 0
+        if not operation.has_no_data:
+            return "" if operation.is_blocked and not self._has_place() else "Pangu has not drained it", 0
+        return "it is not switched off" if operation.action == "decommission" else "", self._linger_ns
+
+    def _has_place(self) -> bool:
+        """Whether the servers that stay in the core have room, in as many racks as a chunk or a stripe can need."""
+        staying = [one for one in self.core.running(_CHUNK_SERVER) if self._of(one).action in ("", "add")]
+        return len({one.partition("/")[0] for one in staying if not self._full.get(one)}) >= self._width
+
+    @on("pangu.chunk_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        for machine in fact.believed.split():
+            operation = self._of(machine)
+            if operation.action != "add" and operation.has_no_data and machine in fact.holders.split():
+                self.broken(
+                    now_ns, f"{machine} was reported as drained, and chunk {fact.chunk} still has a replica there"
+                )
+
+
+class DisabledMachinesReturn(Promises):
+    """FX10L: the blacklist of the cluster."""
+
+    id = "FX10L"
+    needs = ("fuxi",)
+    claim = "with a healthy core, a machine that was disabled for its failures is tried again after its time"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._status: Any = None
+        # By machine: how often it has been enabled.
+        self._returns: dict[str, int] = {}
+
+    @on("fuxi.machines_status")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self._status = fact
+
+    @on("fuxi.machine_enabled")
+    def _enabled(self, now_ns: int, fact: Any) -> None:
+        self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The disabled machines of the core."""
+        self.evaluated += 1
+        for machine in self.core.among(self._status.disabled):
+            yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)

@@ -1,0 +1,75 @@
+"""``maintenance`` load: an operator moves what tenants have on a process elsewhere, and restarts the process."""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from functools import partial
+from typing import Any
+
+from feitian_sim.hardware import Daemon
+from feitian_sim.kernel import MILLISECOND
+from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.operations.maintenance_config import MaintenanceLoad
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import VacatingBegan, VacatingEnded
+
+Steps = Generator[Any, Any, None]
+#: How often the operator looks whether a paused process goes on.
+_LOOK_NS = 200 * MILLISECOND
+
+
+class Maintenance:
+    """Operator, on a client's machine."""
+
+    def __init__(self, config: MaintenanceLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim = context.sim
+        owner, credential = self._sim.owner(f"load.{self.name}.operator"), context.identities.operator()
+        operator = context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), credential)
+        self._vacate = partial(context.cells.vacating[self.config.role], operator)
+        self._daemons = [one for one in context.cells.daemons if one.role == self.config.role]
+        self._leader = context.cells.leaders.get(self.config.role, lambda: None)
+        self._draws = context.stream(self.name, "operator", "choice")
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, lambda: self._sim.process(self._run()))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return []
+
+    def _run(self) -> Steps:
+        config = self.config
+        while True:
+            yield self._sim.timeout(config.think.sample(self._draws))
+            if config.stop is not None and self._sim.now > config.stop:
+                return
+            yield from self._maintain(self._drawn())
+
+    def _drawn(self) -> Daemon:
+        """Any process of the role. Where one of them leads, it is drawn every other time."""
+        any_one, leader = self._draws.choice(self._daemons), self._leader() if self._draws.integer(2) else None
+        return next((one for one in self._daemons if one.machine.name == leader), any_one)
+
+    def _maintain(self, daemon: Daemon) -> Steps:
+        self._sim.trace(VacatingBegan, daemon.role, daemon.machine.name)
+        yield self._order(daemon, is_back=False)
+        self._sim.trace(VacatingEnded, daemon.role, daemon.machine.name)
+        yield self._sim.timeout(self.config.lasts.sample(self._draws))
+        # The restart ends no fault: a process that is dead or paused stays so.
+        while daemon.alive and daemon.paused:
+            yield self._sim.timeout(_LOOK_NS)
+        if daemon.alive:
+            daemon.kill()
+            daemon.start()
+        yield self._order(daemon, is_back=True)
+
+    def _order(self, daemon: Daemon, *, is_back: bool) -> CallEvent:
+        done = CallEvent(self._sim)
+        self._vacate(daemon.machine.name, is_back, partial(done.arrived, None))
+        return done

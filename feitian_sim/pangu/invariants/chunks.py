@@ -1,0 +1,246 @@
+"""Invariants of chunks: primaries, acknowledgements, repair and scrubbing.
+
+They compare what chunk servers, primaries and the active master do with what the disks hold.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.pangu.invariants.drops import GoodCopiesStay
+
+_PANGU = ("pangu",)
+Replica = tuple[str, int]
+
+
+class OnePrimary(Invariant):
+    """PG6: leases."""
+
+    id = "PG6"
+    needs = _PANGU
+    claim = "a version of a chunk has one primary, which starts no write after its lease, and one order of writes"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._primaries: dict[tuple[int, int], str] = {}
+        self._until: dict[tuple[int, int], int] = {}
+        self._orders: dict[tuple[int, int, int], tuple[int, str]] = {}
+
+    @on("pangu.lease_taken")
+    def _taken(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        key = (fact.chunk, fact.version)
+        first = self._primaries.setdefault(key, fact.server)
+        if fact.server != first:
+            self.broken(now_ns, f"version {fact.version} of chunk {fact.chunk} has two primaries: {first}, {fact.server}")
+        self._until[key] = max(fact.until_ns, self._until.get(key, 0))
+
+    @on("pangu.turn_given")
+    def _turn(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        until_ns = self._until.get((fact.chunk, fact.version), 0)
+        if now_ns >= until_ns:
+            text = f"{fact.server} began a write of chunk {fact.chunk}, version {fact.version}"
+            self.broken(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
+
+    @on("pangu.stored")
+    def _stored(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        key = (fact.chunk, fact.version, fact.length_bytes)
+        crc, first = self._orders.setdefault(key, (fact.crc, fact.server))
+        if crc != fact.crc:
+            where = f"version {fact.version} of chunk {fact.chunk}, up to {fact.length_bytes}"
+            self.broken(
+                now_ns, f"{first} and {fact.server} have different writes, or a different order of them, in {where}"
+            )
+
+
+class AcknowledgedIsEverywhere(Invariant):
+    """PG7: acknowledged writes are on the disks of all replicas, and sealing a chunk keeps them."""
+
+    id = "PG7"
+    needs = _PANGU
+    claim = "a write is acknowledged only when every replica of the version has it on disk, and sealing never cuts it off"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._replicas: dict[tuple[int, int], tuple[str, ...]] = {}
+        self._held: dict[Replica, int] = {}
+        self._acknowledged: dict[int, int] = {}
+
+    @on("pangu.lease_granted")
+    def _granted(self, now_ns: int, fact: Any) -> None:
+        self._replicas[fact.chunk, fact.version] = tuple(fact.servers.split())
+
+    @on("pangu.stored")
+    def _stored(self, now_ns: int, fact: Any) -> None:
+        self._held[fact.server, fact.chunk] = fact.length_bytes
+
+    @on("pangu.clone_stored")
+    def _copied(self, now_ns: int, fact: Any) -> None:
+        self._held[fact.server, fact.chunk] = fact.size_bytes
+
+    @on("pangu.write_committed")
+    def _committed(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        for server in self._replicas.get((fact.chunk, fact.version), (fact.server,)):
+            held = self._held.get((server, fact.chunk), 0)
+            if held < fact.length_bytes:
+                text = f"{fact.server} acknowledged chunk {fact.chunk} up to {fact.length_bytes}"
+                self.broken(now_ns, f"{text}, of which {server} has {held} on its disk")
+        self._acknowledged[fact.chunk] = max(fact.length_bytes, self._acknowledged.get(fact.chunk, 0))
+
+    @on("pangu.chunk_closed")
+    def _closed(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        least = self._acknowledged.get(fact.chunk, 0)
+        if fact.length_bytes < least:
+            self.broken(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, acknowledged up to {least}")
+        for server in fact.servers.split():
+            held = self._held.get((server, fact.chunk), 0)
+            if held < fact.length_bytes:
+                self.broken(now_ns, f"chunk {fact.chunk} is sealed at {fact.length_bytes}, of which {server} has {held}")
+
+
+class GrantsAreDurable(Invariant):
+    """PG5D: versions of leases are durable; PG5 judges versions of replicas."""
+
+    id = "PG5D"
+    needs = _PANGU
+    #: The clients of log files write without a primary.
+    surely_with = ("write", "append")
+    claim = "a server is primary only under a version that is in the masters' log"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._logged: dict[int, int] = {}
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        if fact.op in ("add", "raise"):
+            version = 1 if fact.op == "add" else fact.number
+            self._logged[fact.chunk] = max(version, self._logged.get(fact.chunk, 0))
+
+    @on("pangu.lease_taken")
+    def _taken(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        logged = self._logged.get(fact.chunk, 0)
+        if fact.version > logged:
+            text = f"{fact.server} is primary of chunk {fact.chunk} under version {fact.version}"
+            self.broken(now_ns, f"{text}; in the log is {logged}")
+
+
+class RepairKeepsItsPlace(Invariant):
+    """PG12: limits and order of repairs."""
+
+    id = "PG12"
+    needs = _PANGU
+    claim = "repairs keep their limits of bandwidth and number, and chunks with fewer copies left come first"
+
+    @on("pangu.clone_ordered")
+    def _ordered(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.from_source > fact.most_from_source:
+            self.broken(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.most_from_source}")
+        if fact.into_target > fact.most_into_target:
+            self.broken(now_ns, f"{fact.target} receives {fact.into_target} clones, of at most {fact.most_into_target}")
+        if fact.running > fact.most_running:
+            self.broken(now_ns, f"{fact.running} clones run at once, of at most {fact.most_running}")
+        if fact.slots_taken != fact.slots_used:
+            self.broken(now_ns, f"{fact.slots_taken} slots for repairs are taken, and clones use {fact.slots_used}")
+        if fact.instead >= 0:
+            text = f"chunk {fact.chunk}, with {fact.copies_left} copies left, was repaired"
+            self.broken(now_ns, f"{text} before chunk {fact.instead}, which has fewer")
+
+    @on("pangu.clone_stored")
+    def _stored(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        # The network counts in whole nanoseconds.
+        least_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.most_bps
+        if fact.took_ns < least_ns - 1000:
+            text = f"{fact.server} copied {fact.size_bytes} bytes of chunk {fact.chunk} in {fact.took_ns} ns"
+            self.broken(now_ns, f"{text}, with at most {fact.most_bps} bit/s")
+
+
+class ScrubFindsDamage(Invariant):
+    """PG13: scrubbing."""
+
+    id = "PG13"
+    needs = _PANGU
+    after_faults = ("disk-bitrot", "disk-sector-error")
+    claim = "rotten and unreadable replicas are found within one scrubbing period"
+
+    def __init__(self) -> None:
+        super().__init__()
+        # Running servers: since when, and their scrubbing period.
+        self._rounds: dict[str, tuple[int, int]] = {}
+        self._damaged: dict[Replica, int] = {}
+        # Damage that its server has noticed. It no longer serves the replica: further damage does not matter.
+        self._aside: dict[Replica, int] = {}
+
+    @on("hardware.disk_damaged")
+    def _hit(self, now_ns: int, fact: Any) -> None:
+        if fact.damage in ("rot", "sector-error") and fact.what.startswith("chunk "):
+            replica = _machine(fact.disk), int(fact.what.split()[1])
+            if replica not in self._aside:
+                self._damaged.setdefault(replica, now_ns)
+
+    @on("hardware.disk_failed")
+    def _disk(self, now_ns: int, fact: Any) -> None:
+        for known in (self._damaged, self._aside):
+            for replica in [one for one in known if one[0] == fact.machine]:
+                del known[replica]
+
+    @on("hardware.process_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        if fact.role == "pangu.chunkserver":
+            # Replicas that were set aside stay so on the disk.
+            self._rounds.pop(fact.machine, None)
+
+    @on("pangu.scrub_begun")
+    def _begun(self, now_ns: int, fact: Any) -> None:
+        self._rounds[fact.server] = (now_ns, fact.every_ns)
+
+    @on("pangu.damage_noticed")
+    def _noticed(self, now_ns: int, fact: Any) -> None:
+        replica = fact.server, fact.chunk
+        self._gone(now_ns, fact)
+        self._aside[replica] = now_ns
+
+    @on("pangu.replica_dropped", "pangu.clone_stored")
+    def _gone(self, now_ns: int, fact: Any) -> None:
+        replica = fact.server, fact.chunk
+        self._aside.pop(replica, None)
+        if self._damaged.pop(replica, None) is not None:
+            self.evaluated += 1
+
+    @on("hardware.disk_use")
+    def _time(self, now_ns: int, fact: Any) -> None:
+        for (server, chunk), hit_ns in self._damaged.items():
+            if server != fact.machine or server not in self._rounds:
+                continue
+            began_ns, every_ns = self._rounds[server]
+            self.evaluated += 1
+            if now_ns - max(began_ns, hit_ns) > every_ns:
+                self.broken(
+                    now_ns,
+                    f"chunk {chunk} of {server} has been damaged since {hit_ns} ns, and its server has not found it",
+                )
+
+
+def _machine(disk: str) -> str:
+    return disk.rpartition("/")[0]
+
+
+def chunk_invariants(config: CheckConfig) -> list[Invariant]:
+    """All of them."""
+    return [
+        OnePrimary(),
+        AcknowledgedIsEverywhere(),
+        GrantsAreDurable(),
+        GoodCopiesStay(config),
+        RepairKeepsItsPlace(),
+        ScrubFindsDamage(),
+    ]

@@ -1,0 +1,196 @@
+"""Invariants of files as clients see them: their bytes and the directory tree.
+
+Files whose blocks are overwritten have an invariant of their own (:mod:`.blocks`).
+"""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.kernel import SECOND
+from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
+
+_PANGU = ("pangu",)
+
+
+class ReadsAreAsWritten(Invariant):
+    """PG2F: reads are compared with a reference model; PG2 relies on the platform's own record of acknowledged bytes."""
+
+    id = "PG2F"
+    needs = _PANGU
+    is_built_on = True
+    claim = "a read returns all acknowledged bytes at their place, and no bytes that no client sent"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.model = FileModel()
+
+    @on("pangu.bytes_sent")
+    def _sent(self, now_ns: int, fact: Any) -> None:
+        self.model.sent(fact)
+
+    @on("pangu.bytes_acknowledged")
+    def _acknowledged(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        wrong = self.model.acknowledged(now_ns, fact)
+        if wrong:
+            self.broken(now_ns, f"{fact.client}: {wrong}")
+
+    @on("pangu.chunk_read")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        wrong = self.model.read(fact)
+        if wrong:
+            self.broken(now_ns, f"{fact.client} read {fact.path}: {wrong}")
+
+
+class TreeIsTheLog(Invariant):
+    """PG8T: the namespace is a function of the log, and all masters have the same log."""
+
+    id = "PG8T"
+    needs = _PANGU
+    claim = "masters apply the same records, each valid after the ones before, and have the resulting tree"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._model = FileTreeModel()
+        self._records: dict[int, tuple[Any, ...]] = {}
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        said = (fact.op, fact.path, fact.other, fact.chunk, fact.number)
+        if fact.index <= self._model.records:
+            if said != self._records[fact.index]:
+                self.broken(
+                    now_ns, f"record {fact.index} of {fact.member} is {said}, elsewhere {self._records[fact.index]}"
+                )
+            return
+        self._records[fact.index] = said
+        wrong = self._model.apply(fact)
+        if wrong:
+            self.broken(now_ns, f"record {fact.index} of {fact.member} is {said}: {wrong}")
+
+    @on("pangu.tree_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        # The tree of a master also has its decisions that are not chosen yet. Those are in no log.
+        expected = self._model.sums.get(fact.records)
+        if expected is None:
+            return
+        self.evaluated += 1
+        if fact.sum != expected:
+            self.broken(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
+
+
+#: For so long the orders to delete replicas may be under way.
+_UNDER_WAY_NS = SECOND
+
+
+class NothingIsLeftOver(Invariant):
+    """PG8G: replicas of deleted chunks and surplus replicas are collected."""
+
+    id = "PG8G"
+    needs = _PANGU
+    claim = "in a healthy core no server keeps replicas that are no longer needed"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._core = dict.fromkeys(config.liveness.core)
+        # When the last replicas became unneeded.
+        self._last_ns = -_UNDER_WAY_NS
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        if fact.op in ("delete", "truncate", "abandon", "stripe"):
+            self._last_ns = now_ns
+
+    @on("pangu.coding_failed")
+    def _given_up(self, now_ns: int, fact: Any) -> None:
+        self._last_ns = now_ns
+
+    @on("pangu.replicas_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        if fact.server not in self._core or now_ns < self._last_ns + _UNDER_WAY_NS:
+            return
+        self.evaluated += 1
+        if fact.orphans:
+            self.broken(now_ns, f"{fact.server} keeps replicas that are no longer needed, of chunks {fact.orphans}")
+
+
+_DATASET, _PARITY = "dataset", "parity"
+#: Characters of an extent that a message shows: a value may be long.
+_SHOWN = 120
+
+
+class FileModel:
+    """Reference model of the bytes of all files: what a read may return, by what was sent and acknowledged.
+
+    Bytes are described as extents, ``writer#sequence+offset:length``, so that a part of a write differs from the whole.
+    The rules are those of GFS (sec. 2.7.1). Acknowledged bytes stay at their place for every reader. A record may be
+    there more than once, since a failed try may have left it. Between records there is nothing that no client sent.
+    """
+
+    def __init__(self) -> None:
+        self._sent: dict[int, dict[str, None]] = {}
+        # By chunk and offset: when the extent was acknowledged, and the extent.
+        self._places: dict[int, dict[int, tuple[int, str]]] = {}
+
+    def sent(self, fact: Any) -> None:
+        """A client sends this content: from now on the chunk may have it."""
+        self._sent.setdefault(fact.chunk, {}).update(dict.fromkeys(fact.content.split()))
+
+    def acknowledged(self, now_ns: int, fact: Any) -> str:
+        """This content is acknowledged. Returns what contradicts it; empty when nothing does."""
+        places = self._places.setdefault(fact.chunk, {})
+        for offset, extent in _placed(fact.content, fact.offset_bytes):
+            end = offset + _length(extent)
+            for other, (_, known) in places.items():
+                if offset < other + _length(known) and other < end:
+                    return f"{extent} was acknowledged at {offset} of chunk {fact.chunk}, where {known} is"
+            places[offset] = (now_ns, extent)
+        return ""
+
+    def read(self, fact: Any) -> str:
+        """What is wrong with the result of a read; empty when nothing is."""
+        part = fact.offset_bytes, fact.end_bytes
+        return self.unsent(fact.chunk, fact.content) or self.lacking(fact.chunk, fact.content, *part, fact.began_ns)
+
+    def unsent(self, chunk: int, content: str) -> str:
+        """The first extent that no client has sent to the chunk, in words; empty if there is none.
+
+        A chunk to which nothing was sent is of the dataset, or a parity: it is one extent that names it.
+        """
+        extents, sent = content.split(), self._sent.get(chunk)
+        if sent is None and len(extents) == 1 and content.startswith((f"{_DATASET}#{chunk}+0:", f"{_PARITY}#{chunk}+0:")):
+            return ""
+        strange = [extent for extent in extents if sent is None or extent not in sent]
+        return f"chunk {chunk} has {strange[0][:_SHOWN]}, which no client sent" if strange else ""
+
+    def lacking(self, chunk: int, content: str, begin_bytes: int, end_bytes: int, before_ns: int) -> str:
+        """The first extent acknowledged before ``before_ns`` that is not at its place, in words; empty if there is none.
+
+        ``content`` begins at ``begin_bytes``. Extents that begin from ``end_bytes`` on do not count (-1: all count).
+        """
+        found = dict(_placed(content, begin_bytes))
+        for offset, (since_ns, extent) in self._places.get(chunk, {}).items():
+            is_inside = offset >= begin_bytes and (end_bytes < 0 or offset < end_bytes)
+            if is_inside and since_ns < before_ns and found.get(offset) != extent:
+                there = found.get(offset, "nothing")
+                return f"chunk {chunk} has {there} at {offset}, where {extent} was acknowledged"
+        return ""
+
+
+def _placed(content: str, offset: int) -> list[tuple[int, str]]:
+    placed = []
+    for extent in content.split():
+        placed.append((offset, extent))
+        offset += _length(extent)
+    return placed
+
+
+def _length(extent: str) -> int:
+    return int(extent.rpartition(":")[2].partition("=")[0])

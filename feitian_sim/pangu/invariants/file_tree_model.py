@@ -1,0 +1,250 @@
+"""Reference model of a file system's metadata: applies a list of records one by one.
+
+Written from the rules and not from the masters' code: absolute paths, directories end in ``/``, an open chunk belongs to
+one file, versions grow, a sealed chunk does not change, and several files have it only after a snapshot. It reports the
+first rule that a record breaks. After each record it keeps a hash of the tree, to compare masters with. The preloaded
+dataset is left out: a file that is moved or copied out of it counts without its chunks.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from hashlib import blake2b
+from typing import Any
+
+from feitian_sim.pangu.invariants.file_system_model import parent
+
+_DATASET = "/dataset/"
+_OPEN = -1
+
+
+@dataclass
+class Chunk:
+    """A chunk of a file."""
+
+    path: str
+    version: int = 1
+    length_bytes: int = _OPEN
+    #: Files that have it.
+    files: int = 1
+    #: Whether its blocks can be overwritten, so that it goes on in new versions.
+    has_blocks: bool = False
+
+    def line(self, number: int) -> str:
+        """The chunk as it enters the hash of the tree."""
+        return f"c {number} {self.version} {self.length_bytes}"
+
+
+@dataclass
+class FileTreeModel:
+    """Directories, files and chunks after a number of records."""
+
+    records: int = 0
+    sum: int = 0
+    #: Hashes of the tree, by the number of records.
+    sums: dict[int, int] = field(default_factory=dict)
+    directories: dict[str, None] = field(default_factory=dict)
+    #: The chunks of each file, as ``number`` or, when a truncation has left the beginning of one, ``number:bytes``.
+    files: dict[str, list[str]] = field(default_factory=dict)
+    chunks: dict[int, Chunk] = field(default_factory=dict)
+    #: All chunk numbers that were ever used.
+    named: dict[int, None] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._make("/")
+        self.sums[0] = self.sum
+
+    def apply(self, fact: Any) -> str:
+        """Apply the next record. Returns the rule that it breaks; empty when it breaks none."""
+        rules: dict[str, Callable[[Any], str]] = {
+            "create": self._create, "directory": self._directory, "delete": self._delete, "rename": self._rename,
+            "add": self._add, "seal": self._seal, "blocks": self._blocks, "abandon": self._abandon, "raise": self._raise,
+            "truncate": self._truncate, "snapshot": self._snapshot,
+        }  # fmt: skip
+        rule = rules.get(fact.op)
+        if fact.path.startswith(_DATASET):
+            rule = self._from_dataset if fact.op in ("rename", "snapshot") else None
+        wrong = rule(fact) if rule is not None else ""
+        self.records = fact.index
+        self.sums[fact.index] = self.sum
+        return wrong
+
+    def _create(self, fact: Any) -> str:
+        if self._is_taken(fact.path):
+            return f"{fact.path} is there already"
+        self._make(parent(fact.path))
+        self._put(fact.path, [])
+        return ""
+
+    def _from_dataset(self, fact: Any) -> str:
+        if self._is_taken(fact.other):
+            return f"{fact.other} is there already"
+        if not fact.other.startswith(_DATASET):
+            self._make(parent(fact.other))
+            self._put(fact.other, [])
+        return ""
+
+    def _directory(self, fact: Any) -> str:
+        if fact.path[:-1] in self.files:
+            return f"{fact.path[:-1]} is a file"
+        self._make(fact.path)
+        return ""
+
+    def _delete(self, fact: Any) -> str:
+        path = fact.path
+        if path.endswith("/"):
+            if path not in self.directories or self._has_children(path):
+                return f"{path} is no empty directory"
+            del self.directories[path]
+            self.sum ^= _hash(f"d {path}")
+            return ""
+        if path not in self.files:
+            return f"{path} is no file"
+        self._release(self._take(path))
+        return ""
+
+    def _rename(self, fact: Any) -> str:
+        if fact.path not in self.files:
+            return f"{fact.path} is no file"
+        if self._is_taken(fact.other):
+            return f"{fact.other} is there already"
+        chunks = self._take(fact.path)
+        self._make(parent(fact.other))
+        self._put(fact.other, chunks)
+        for entry in chunks:
+            self.chunks[_number(entry)].path = fact.other
+        return ""
+
+    def _snapshot(self, fact: Any) -> str:
+        if fact.path not in self.files:
+            return f"{fact.path} is no file"
+        if self._is_taken(fact.other):
+            return f"{fact.other} is there already"
+        entries = self.files[fact.path]
+        for entry in entries:
+            number = _number(entry)
+            if self.chunks[number].length_bytes == _OPEN:
+                return f"chunk {number} of {fact.path} is open: what is added to it would be in the snapshot too"
+            if self.chunks[number].has_blocks:
+                return f"chunk {number} of {fact.path} can be overwritten: that would change the snapshot too"
+            self.chunks[number].files += 1
+            self.sum ^= _hash(self.chunks[number].line(number))
+        self._make(parent(fact.other))
+        self._put(fact.other, entries)
+        return ""
+
+    def _truncate(self, fact: Any) -> str:
+        if fact.path not in self.files:
+            return f"{fact.path} is no file"
+        left, kept, entries = fact.number, [], self._take(fact.path)
+        for entry in entries:
+            length = self._bytes(entry)
+            if length == _OPEN:
+                return f"chunk {_number(entry)} of {fact.path} is open"
+            if left:
+                kept.append(entry if length <= left else f"{_number(entry)}:{left}")
+                left -= min(left, length)
+        self._put(fact.path, kept)
+        self._release(entries[len(kept) :])
+        return f"{fact.path} is shorter than {fact.number} bytes" if left else ""
+
+    def _add(self, fact: Any) -> str:
+        if fact.path not in self.files:
+            return f"{fact.path} is no file"
+        if fact.chunk in self.named:
+            return f"chunk {fact.chunk} was given away before"
+        self.named[fact.chunk] = None
+        self.chunks[fact.chunk] = made = Chunk(fact.path)
+        self.sum ^= _hash(made.line(fact.chunk))
+        self._put(fact.path, [*self._take(fact.path), str(fact.chunk)])
+        return ""
+
+    def _seal(self, fact: Any) -> str:
+        chunk = self.chunks.get(fact.chunk)
+        if chunk is None:
+            return f"no file has chunk {fact.chunk}"
+        if chunk.length_bytes != _OPEN:
+            return f"chunk {fact.chunk} was sealed before"
+        self._change(fact.chunk, chunk.version, fact.number)
+        return ""
+
+    def _blocks(self, fact: Any) -> str:
+        wrong = self._seal(fact)
+        if not wrong:
+            self.chunks[fact.chunk].has_blocks = True
+        return wrong
+
+    def _raise(self, fact: Any) -> str:
+        chunk = self.chunks.get(fact.chunk)
+        if chunk is None:
+            return f"no file has chunk {fact.chunk}"
+        if fact.number <= chunk.version or (chunk.length_bytes != _OPEN and not chunk.has_blocks):
+            return (
+                f"chunk {fact.chunk} of version {chunk.version} and length {chunk.length_bytes} goes on as {fact.number}"
+            )
+        self._change(fact.chunk, fact.number, chunk.length_bytes)
+        return ""
+
+    def _abandon(self, fact: Any) -> str:
+        chunk = self.chunks.get(fact.chunk)
+        if chunk is None:
+            return ""
+        if chunk.length_bytes != _OPEN:
+            return f"chunk {fact.chunk} is sealed: what it holds is acknowledged"
+        self.sum ^= _hash(self.chunks.pop(fact.chunk).line(fact.chunk))
+        self._put(chunk.path, [one for one in self._take(chunk.path) if one != str(fact.chunk)])
+        return ""
+
+    # Inside
+
+    def _is_taken(self, path: str) -> bool:
+        return path in self.files or f"{path}/" in self.directories
+
+    def _has_children(self, path: str) -> bool:
+        return any(one.startswith(path) and one != path for one in (*self.files, *self.directories))
+
+    def _make(self, path: str) -> None:
+        while path and path not in self.directories:
+            self.directories[path] = None
+            self.sum ^= _hash(f"d {path}")
+            path = parent(path)
+
+    def _bytes(self, entry: str) -> int:
+        return int(entry.partition(":")[2] or self.chunks[_number(entry)].length_bytes)
+
+    def _release(self, entries: list[str]) -> None:
+        """A file has lost these chunks."""
+        for number in map(_number, entries):
+            chunk = self.chunks[number]
+            self.sum ^= _hash(chunk.line(number))
+            chunk.files -= 1
+            if not chunk.files:
+                del self.chunks[number]
+
+    def _put(self, path: str, chunks: list[str]) -> None:
+        self.files[path] = chunks
+        self.sum ^= _file_hash(path, chunks)
+
+    def _take(self, path: str) -> list[str]:
+        chunks = self.files.pop(path)
+        self.sum ^= _file_hash(path, chunks)
+        return chunks
+
+    def _change(self, number: int, version: int, length_bytes: int) -> None:
+        chunk = self.chunks[number]
+        self.sum ^= _hash(chunk.line(number))
+        chunk.version, chunk.length_bytes = version, length_bytes
+        self.sum ^= _hash(chunk.line(number))
+
+
+def _number(entry: str) -> int:
+    return int(entry.partition(":")[0])
+
+
+def _file_hash(path: str, chunks: list[str]) -> int:
+    return _hash(" ".join(["f", path, *chunks]))
+
+
+def _hash(line: str) -> int:
+    return int.from_bytes(blake2b(line.encode(), digest_size=8).digest(), "big")

@@ -1,0 +1,117 @@
+"""Invariants of replicas: what disks hold and servers hand out is compared with what clients were promised.
+
+Replicas are never compared with each other, so a mistake that all of them share is found too.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.pangu.invariants.file_contents import ReadsAreAsWritten
+
+_PANGU = ("pangu",)
+_KNOWN = "has been known to be damaged"
+
+
+class ReplicasHoldThePromise(Invariant):
+    """PG21: every sound replica, when its chunk is sealed, when it is copied, before a drop, and at the end.
+
+    A replica of an older version may lack acknowledged bytes, unless the master lists it in the end. Parities are
+    compared with the pieces that they cover (PG19), and blocks of random access files with their writes (PG23).
+    """
+
+    id = "PG21"
+    needs = _PANGU
+    claim = "a sound replica holds only bytes that clients sent, and one that counts has the acknowledged ones in place"
+
+    def __init__(self, reads: ReadsAreAsWritten) -> None:
+        super().__init__()
+        self._model = reads.model
+        # By the masters' log.
+        self._versions: dict[int, int] = {}
+        self._sealed_bytes: dict[int, int] = {}
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        if fact.op == "raise":
+            self._versions[fact.chunk] = max(fact.number, self._versions.get(fact.chunk, 1))
+        elif fact.op == "seal":
+            self._sealed_bytes[fact.chunk] = fact.number
+
+    @on("pangu.replica_held")
+    def _held(self, now_ns: int, fact: Any) -> None:
+        if not fact.is_sound or fact.has_blocks:
+            return
+        self.evaluated += 1
+        wrong = self._model.unsent(fact.chunk, fact.content)
+        sealed_bytes = self._sealed_bytes.get(fact.chunk)
+        is_current = fact.version >= self._versions.get(fact.chunk, 1)
+        if sealed_bytes is not None and (fact.is_listed or (is_current and fact.length_bytes >= sealed_bytes)):
+            wrong = wrong or self._model.lacking(fact.chunk, fact.content, 0, -1, now_ns + 1)
+        elif is_current:
+            wrong = wrong or self._model.lacking(fact.chunk, fact.content, 0, fact.length_bytes, now_ns + 1)
+        if wrong:
+            self.broken(now_ns, f"in the replica of {fact.server} ({fact.why}), which matches its checksum, {wrong}")
+
+
+class DamageIsNotServed(Invariant):
+    """PG22: every answer of a chunk server with bytes, whether its reader would notice or not.
+
+    Bytes can be right by chance: those under a sector error, and those of a replica that its server has found damaged.
+    A read of records or blocks checks its own part alone, so unnoticed damage of another part does not count.
+    A server must not report a replica as good either once it knows of the damage: the master would trim others for it.
+    """
+
+    id = "PG22"
+    needs = _PANGU
+    surely_with = ("read",)
+    claim = "a server hands out no bytes that are damaged, unreadable, or of a replica that it knows to be damaged"
+
+    def __init__(self, reads: ReadsAreAsWritten) -> None:
+        super().__init__()
+        self._model = reads.model
+        # By server and chunk: since when the replica must not be served, and why.
+        self._barred: dict[tuple[str, int], tuple[int, str]] = {}
+
+    @on("hardware.disk_damaged")
+    def _hit(self, now_ns: int, fact: Any) -> None:
+        if fact.damage == "sector-error" and fact.what.startswith("chunk "):
+            replica = fact.disk.rpartition("/")[0], int(fact.what.split()[1])
+            self._barred.setdefault(replica, (now_ns, "has had a sector error"))
+
+    @on("pangu.damage_noticed")
+    def _noticed(self, now_ns: int, fact: Any) -> None:
+        self._barred[fact.server, fact.chunk] = now_ns, _KNOWN
+
+    @on("pangu.replica_held")
+    def _held(self, now_ns: int, fact: Any) -> None:
+        if fact.why == "copied":
+            self._gone(now_ns, fact)
+
+    @on("pangu.replica_dropped")
+    def _gone(self, now_ns: int, fact: Any) -> None:
+        self._barred.pop((fact.server, fact.chunk), None)
+
+    @on("pangu.replicas_vanished")
+    def _vanished(self, now_ns: int, fact: Any) -> None:
+        for chunk in fact.chunks.split() if self._barred else ():
+            self._barred.pop((fact.server, int(chunk)), None)
+
+    @on("pangu.report_made")
+    def _reported(self, now_ns: int, fact: Any) -> None:
+        for chunk in map(int, fact.chunks.split()) if self._barred else ():
+            since_ns, why = self._barred.get((fact.server, chunk), (0, ""))
+            if why == _KNOWN:
+                self.broken(now_ns, f"{fact.server} reports chunk {chunk} as good: the replica {why} since {since_ns} ns")
+
+    @on("pangu.replica_served")
+    def _served(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        since_ns, why = self._barred.get((fact.server, fact.chunk), (now_ns, ""))
+        if since_ns < fact.read_ns:
+            wrong = f"the replica {why} since {since_ns} ns"
+        else:
+            wrong = self._model.unsent(fact.chunk, fact.content) if fact.is_sound else "they do not match their checksum"
+        if wrong:
+            self.broken(now_ns, f"{fact.server} handed bytes of chunk {fact.chunk} to {fact.reader}: {wrong}")

@@ -1,0 +1,81 @@
+"""Invariants of coded data: a stripe is safe before it counts, keeps its pieces, decodes rightly, and is restored."""
+
+from __future__ import annotations
+
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.pangu.invariants.drops import PiecesStay
+
+_CODED = ("pangu.code",)
+
+
+class ParitiesComeFirst(Invariant):
+    """PG17: the record of a stripe lets the master drop replicas, so the parities must be durable before it."""
+
+    id = "PG17"
+    needs = _CODED
+    claim = "a stripe enters the masters' log only when each of its parities is synced on a disk"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._written: dict[int, None] = {}
+
+    @on("pangu.stored", "pangu.clone_stored")
+    def _stored(self, now_ns: int, fact: Any) -> None:
+        self._written[fact.chunk] = None
+
+    @on("pangu.record_chosen")
+    def _chosen(self, now_ns: int, fact: Any) -> None:
+        if fact.op != "stripe":
+            return
+        self.evaluated += 1
+        unwritten = [chunk for chunk in fact.other.split() if int(chunk) not in self._written]
+        if unwritten:
+            self.broken(now_ns, f"the stripe of chunks {fact.other} is logged, and no disk has chunk {unwritten[0]}")
+
+
+class StripesDecode(Invariant):
+    """PG19: a wrong parity shows in no read until it is needed."""
+
+    id = "PG19"
+    needs = _CODED
+    claim = "each piece of a stripe that matches its checksum is what the other pieces decode to"
+    when: ClassVar[When] = "end"
+
+    @on("pangu.stripe_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.wrong:
+            self.broken(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
+
+
+class PiecesComeBack(Invariant):
+    """PG20: as PG3, PG4 and PG9, for stripes; judged at the end of a run whose core was healed."""
+
+    id = "PG20"
+    needs = _CODED
+    claim = "with a healthy core every stripe has all its pieces again, each on another server, where the master lists it"
+    when: ClassVar[When] = "liveness"
+
+    @on("pangu.stripe_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        servers = fact.servers.split()
+        if fact.mislisted:
+            self.broken(now_ns, f"chunks {fact.mislisted} of stripe {fact.stripe} are not where the master lists them")
+        elif fact.living_servers < fact.pieces:
+            return
+        elif fact.missing:
+            self.broken(
+                now_ns, f"stripe {fact.stripe} lacks chunks {fact.missing}, with {fact.living_servers} servers up"
+            )
+        elif len({*servers}) < len(servers):
+            self.broken(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")
+
+
+def stripe_invariants(config: CheckConfig) -> list[Invariant]:
+    """The invariants of stripes that apply with this configuration."""
+    found: list[Invariant] = [ParitiesComeFirst(), PiecesStay(), StripesDecode()]
+    return found if config.liveness is None else [*found, PiecesComeBack()]

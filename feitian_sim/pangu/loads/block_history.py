@@ -1,0 +1,107 @@
+"""Load of random access files for checkers: its clients take turns with a few files, and every value is written once.
+
+A turn opens a file, waiting for the client before if need be, and reads and writes single blocks, one after the other. It
+begins with a read of the whole file, so that what the client before has left is looked at. The facts that checkers need
+come from the client's library (:mod:`feitian_sim.pangu.client.block_file`).
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation
+from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.client.block_file import BlockFile
+from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.interface import Steps
+from feitian_sim.workloads.context import LoadContext
+
+
+class BlockHistory:
+    """One load of clients that take turns with random access files."""
+
+    def __init__(self, config: BlockHistoryLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self._left = config.clients
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        self._clients = context.pangu_clients(self.name, self.config.clients, "online")
+        numbers = range(self.config.clients)
+        self._draws = [context.stream(self.name, f"client-{one}", "choice") for one in numbers]
+        self._pauses = [context.stream(self.name, f"client-{one}", "think") for one in numbers]
+        # Writes of each client: every value is written once.
+        self._writes = [0 for _ in numbers]
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        for number in range(self.config.clients):
+            self._sim.call_at(self.config.start, self._begin, number)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`: the invariants check what was read."""
+        return []
+
+    def _begin(self, number: int) -> None:
+        self._sim.process(self._run(number))
+
+    def _run(self, number: int) -> Steps:
+        config, draw, client = self.config, self._draws[number], self._clients[number]
+        for _ in range(config.turns):
+            if config.stop is not None and self._sim.now >= config.stop:
+                break
+            path = f"/{config.over or self.name}/f{draw.integer(config.files)}"
+            ends_well = draw.uniform() >= config.leave
+            try:
+                file = yield from self._open(client, path)
+                yield from self._use(number, file)
+                if ends_well:
+                    yield from file.close()
+                elif draw.uniform() < 0.5:
+                    # It dies in the middle of a write.
+                    self._sim.process(self._last_write(number, file))
+                else:
+                    yield self._sim.timeout(config.away.sample(self._pauses[number]))
+                    yield from self._use(number, file)
+            except SimulatedError:
+                # Another client has the file, or it cannot be reached now.
+                yield self._pause(number)
+        self._left -= 1
+        if not self._left:
+            self._sim.emit(LoadComplete(self.name))
+
+    def _open(self, client: PanguClient, path: str) -> Steps:
+        if (yield from client.exists(path)):
+            return (yield from client.open_blocks(path))
+        return (yield from client.create_blocks(path, self.config.file_size, self.config.block_size))
+
+    def _use(self, number: int, file: BlockFile) -> Steps:
+        """Read the file, then read, write and flush single blocks."""
+        draw, size_bytes = self._draws[number], file.block_bytes
+        yield from file.read()
+        for _ in range(self.config.operations):
+            yield self._pause(number)
+            choice, offset = draw.uniform(), draw.integer(file.size_bytes // size_bytes) * size_bytes
+            if choice < 0.5:
+                yield from file.write(offset, size_bytes, [self._value(number)])
+            elif choice < 0.85:
+                yield from file.read(offset, size_bytes)
+            else:
+                yield from file.flush()
+
+    def _last_write(self, number: int, file: BlockFile) -> Steps:
+        place = self._draws[number].integer(file.size_bytes // file.block_bytes)
+        try:
+            yield from file.write(place * file.block_bytes, file.block_bytes, [self._value(number)])
+        except SimulatedError:
+            # No client waits for it.
+            return
+
+    def _value(self, number: int) -> bytes:
+        self._writes[number] += 1
+        return f"{self.name}-{number}.{self._writes[number]}".encode()
+
+    def _pause(self, number: int) -> Any:
+        return self._sim.timeout(self.config.think.sample(self._pauses[number]))

@@ -1,0 +1,91 @@
+"""Sets of files that reads and appends choose from: the preloaded dataset, or the files that a load has written."""
+
+from __future__ import annotations
+
+from typing import Protocol
+
+import simpy
+
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.loads.interface import Cell
+
+
+class Files(Protocol):
+    """A list of files that may grow."""
+
+    def count(self) -> int:
+        """The present number of files."""
+        ...
+
+    def path(self, position: int) -> str:
+        """The path of the file at this position."""
+        ...
+
+    def size_bytes(self, position: int) -> int:
+        """The size of the file at this position."""
+        ...
+
+    def more(self) -> simpy.Event:
+        """An event that happens when a file is added."""
+        ...
+
+
+class DatasetFiles:
+    """The dataset: files that existed before the run."""
+
+    def __init__(self, sim: Simulation, cell: Cell) -> None:
+        self._sim = sim
+        self._cell = cell
+
+    def count(self) -> int:
+        """See :class:`Files`."""
+        return self._cell.dataset_paths()
+
+    def path(self, position: int) -> str:
+        """See :class:`Files`."""
+        return self._cell.dataset_path(position)
+
+    def size_bytes(self, position: int) -> int:
+        """See :class:`Files`."""
+        return self._cell.dataset_size_bytes(position)
+
+    def more(self) -> simpy.Event:
+        """An event that never happens: a dataset does not grow."""
+        return self._sim.event()
+
+
+class OwnFiles:
+    """Files that a load has written, in the order in which they were finished."""
+
+    def __init__(self, sim: Simulation) -> None:
+        self._sim = sim
+        self._files: list[tuple[str, int]] = []
+        self._more = sim.event()
+
+    def add(self, path: str, size_bytes: int) -> None:
+        """Add a finished file."""
+        self._files.append((path, size_bytes))
+        if len(self._files) == 1:
+            # Clients wait only while there is no file.
+            self._more.succeed()
+
+    def take(self, position: int) -> tuple[str, int]:
+        """Take a file out, since it is about to be deleted or renamed; returns its path and size."""
+        assert len(self._files) > 1, "others wait only for the first file"
+        return self._files.pop(position)
+
+    def count(self) -> int:
+        """See :class:`Files`."""
+        return len(self._files)
+
+    def path(self, position: int) -> str:
+        """See :class:`Files`."""
+        return self._files[position][0]
+
+    def size_bytes(self, position: int) -> int:
+        """See :class:`Files`."""
+        return self._files[position][1]
+
+    def more(self) -> simpy.Event:
+        """See :class:`Files`."""
+        return self._more

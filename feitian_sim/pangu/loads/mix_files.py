@@ -1,0 +1,256 @@
+"""Importers of mixes: the proportions and sizes of appends, reads and writes in published traces and configurations.
+
+=========== ==================================================== ===================================================
+file        what it is                                           what is kept
+=========== ==================================================== ===================================================
+.trace      block trace of MQSim: time, device, sector, sectors, reads and writes with their sizes
+            0 for a write
+.csv        block trace of CloudPhysics: the columns op and size reads and writes (SCSI 28 and 2a) with their sizes
+.f          workload of Filebench                                reads, writes and appends, by how often each runs
+.xml        workload of COSBench                                 reads and writes of its main stage
+=========== ==================================================== ===================================================
+
+Of BenchBase's configurations nothing can be kept: they have transactions without sizes. Times, places, flushes, and
+which operation follows which are dropped everywhere. Sizes of reads and writes are rounded up to whole blocks of 4 KiB.
+In a trace, sizes that less than 1 % of the reads, or of the writes, have are left out. The account has every row of a
+trace, and every operation of a configuration: kept, or dropped for a reason.
+"""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import open_text
+from feitian_sim.pangu.loads.online_config import OnlineMix
+from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
+from feitian_sim.workloads.traces.rows import table_rows, text_rows, whole
+
+_BLOCK_BYTES = 4096
+_SECTOR_BYTES = 512
+_RAREST = 0.01
+_UNITS = {"": 1, "k": 1 << 10, "m": 1 << 20, "g": 1 << 30}
+
+#: How often each operation occurs with each size in bytes.
+Sizes = dict[str, Counter[int]]
+
+
+def read_mix(path: Path) -> tuple[OnlineMix, TraceAccount]:
+    """The mix of a file, and what was kept and dropped. Raises ScenarioError for a file without reads and writes."""
+    account = TraceAccount(remedy="correct the file")
+    name = path.name.removesuffix(".gz")
+    readers = {".trace": _sector_rows, ".csv": _scsi_rows}
+    suffix = Path(name).suffix
+    if suffix in readers:
+        sizes = _of_trace(readers[suffix](path, account), account)
+    elif suffix == ".f":
+        sizes = _of_filebench(_text(path), account)
+    elif suffix == ".xml":
+        sizes = _of_cosbench(_text(path), account)
+    else:
+        raise ScenarioError(f"{path}: not a known form of a mix: .trace, .csv, .f or .xml is needed")
+    if not any(sizes.values()):
+        raise ScenarioError(f"{path}: there are no reads, writes or appends with a size in it")
+    return OnlineMix.model_validate(_mix(sizes)), account
+
+
+def _text(path: Path) -> str:
+    with open_text(path) as text:
+        return text.read()
+
+
+def _mix(sizes: Sizes) -> dict[str, Any]:
+    """The mix as a scenario writes it: shares of all operations, and of each one's sizes, with three digits."""
+    total = sum(counts.total() for counts in sizes.values())
+    mix: dict[str, Any] = {op: _rounded(counts.total() / total) for op, counts in sizes.items() if counts}
+    for op, counts in sizes.items():
+        if len(counts) == 1:
+            mix[f"{op}_size"] = _said(*counts)
+        elif counts:
+            shares = [_rounded(counts[size] / counts.total()) for size in sorted(counts)]
+            mix[f"{op}_size"] = {
+                "kind": "empirical",
+                "values": [_said(size) for size in sorted(counts)],
+                "weights": shares,
+            }
+    return mix
+
+
+def _rounded(share: float) -> float:
+    return float(f"{share:.3g}")
+
+
+def _said(size_bytes: int) -> str:
+    return f"{size_bytes // 1024}KiB" if size_bytes % 1024 == 0 else f"{size_bytes}B"
+
+
+def _in_blocks(size_bytes: float) -> int:
+    return max(1, -int(-size_bytes // _BLOCK_BYTES)) * _BLOCK_BYTES
+
+
+# Block traces
+
+
+def _sector_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
+    for line, (_, _, _, sectors, is_read) in text_rows(path, account, 5, "#"):
+        try:
+            yield (
+                ("read" if whole(is_read, "the last field", 0) else "write"),
+                whole(sectors, "sectors", 1) * _SECTOR_BYTES,
+            )
+        except BadRowError as error:
+            account.bad(path, line, str(error))
+
+
+def _scsi_rows(path: Path, account: TraceAccount) -> Iterator[tuple[str, int]]:
+    for line, (op, size) in table_rows(path, account, ("op", "size")):
+        try:
+            yield {"28": "read", "2a": "write"}.get(op, op), whole(size, "size", 0)
+        except BadRowError as error:
+            account.bad(path, line, str(error))
+
+
+def _of_trace(rows: Iterator[tuple[str, int]], account: TraceAccount) -> Sizes:
+    sizes: Sizes = {"read": Counter(), "write": Counter()}
+    for op, size_bytes in rows:
+        account.rows += 1
+        if op in sizes:
+            sizes[op][_in_blocks(size_bytes)] += 1
+        else:
+            account.drop(f"command {op} neither reads nor writes")
+    for op, counts in sizes.items():
+        least = _RAREST * counts.total()
+        rare = [size for size, count in counts.items() if count < least]
+        account.drop(f"a size that less than 1 % of the {op}s have", sum(counts.pop(size) for size in rare))
+        account.kept += counts.total()
+    return sizes
+
+
+# Filebench
+
+_COMMENT = re.compile(r"#.*")
+#: A statement is a line, and the next one where it ends with a comma.
+_STATEMENT = re.compile(r"^[ \t]*(set|define|thread|flowop)\b((?:[^\n]*,[ \t]*\n)*[^\n]*)", re.MULTILINE)
+_ATTRIBUTE = re.compile(r"([\w$]+)=(cvar\([^)]*\)|[^,\s]+)")
+_FILEBENCH_OPS = {
+    "read": "read",
+    "readwholefile": "read",
+    "write": "write",
+    "aiowrite": "write",
+    "writewholefile": "write",
+    "appendfile": "append",
+    "appendfilerand": "append",
+}
+
+
+class _Thread:
+    """A loop of operations: how many run it, and what it does."""
+
+    def __init__(self, instances: float) -> None:
+        self.rate = instances
+        self.ops: list[tuple[str, dict[str, str]]] = []
+        #: The file set of each open file.
+        self.files: dict[str, str] = {}
+
+
+def _of_filebench(text: str, account: TraceAccount) -> Sizes:
+    """Every thread runs its loop as often as the others; one that waits for a semaphore, as often as that allows."""
+    filesets, threads = _filebench_threads(_COMMENT.sub("", text))
+    waits = {
+        op["name"]: (thread, float(op["value"])) for thread in threads for kind, op in thread.ops if kind == "semblock"
+    }
+    for thread, _ in waits.values():
+        thread.rate = 0.0
+    for thread in threads:
+        for kind, op in thread.ops:
+            if kind == "sempost" and op["target"] in waits:
+                waiting, value = waits[op["target"]]
+                waiting.rate += thread.rate * float(op["value"]) / value
+    sizes: Sizes = {"append": Counter(), "read": Counter(), "write": Counter()}
+    for thread in threads:
+        for kind, op in thread.ops:
+            account.rows += 1
+            if kind not in _FILEBENCH_OPS:
+                account.drop(f"{kind} moves no data of files")
+                continue
+            account.kept += 1
+            fileset = op.get("filesetname") or thread.files.get(op.get("fd", "1"), "")
+            doing, size_bytes = _FILEBENCH_OPS[kind], _bytes(op.get("iosize", "0"))
+            if kind.endswith("wholefile"):
+                size_bytes = _bytes(filesets[fileset]["size"])
+            elif kind == "appendfilerand":
+                account.note("an append of any size up to a limit: half of it")
+                size_bytes /= 2
+            if doing == "write" and "log" in fileset:
+                account.note("a write to a log file: an append")
+                doing = "append"
+            size = max(1, int(size_bytes)) if doing == "append" else _in_blocks(size_bytes)
+            # Counters have whole numbers: a millionth of a loop is precise enough.
+            sizes[doing][size] += round(1e6 * thread.rate * float(op.get("iters", "1")))
+    return sizes
+
+
+def _filebench_threads(text: str) -> tuple[dict[str, dict[str, str]], list[_Thread]]:
+    known: dict[str, str] = {}
+    filesets: dict[str, dict[str, str]] = {}
+    threads: list[_Thread] = []
+    processes = 1.0
+    for keyword, rest in _STATEMENT.findall(text):
+        found = {key: known.get(value, value) for key, value in _ATTRIBUTE.findall(rest)}
+        if keyword == "set":
+            known.update(found)
+        elif keyword == "thread":
+            threads.append(_Thread(processes * float(found.get("instances", "1"))))
+        elif keyword == "flowop":
+            kind, thread = rest.split()[0], threads[-1]
+            if kind in ("openfile", "createfile"):
+                thread.files[found.get("fd", "1")] = found["filesetname"]
+            thread.ops.append((kind, {"value": "1", **found}))
+        elif rest.split()[0] == "fileset":
+            filesets[found["name"]] = found
+        else:
+            processes = float(found.get("instances", "1"))
+    return filesets, threads
+
+
+def _bytes(text: str) -> float:
+    """``16k``, or the mean of ``cvar(type=cvar-gamma,parameters=mean:16384;gamma:1.5)``."""
+    mean = re.search(r"mean:(\d+)", text)
+    if mean:
+        return float(mean[1])
+    size = re.fullmatch(r"(\d+)([kmg]?)", text)
+    if size is None:
+        raise ScenarioError(f"{text!r} is not a size: write 16k, 1m or a distribution with its mean")
+    return float(size[1]) * _UNITS[size[2]]
+
+
+# COSBench
+
+_XML_COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
+#: Not by a parser of XML: the published samples have ``<`` in attributes, which is none.
+_WORK = re.compile(
+    r'<work\b[^>]*?type="prepare"[^>]*?config="([^"]*)"|<operation type="(\w+)" ratio="(\d+)" config="([^"]*)"'
+)
+_SIZE = re.compile(r"sizes=c\((\d+)\)([KMG]?)B")
+
+
+def _of_cosbench(text: str, account: TraceAccount) -> Sizes:
+    """Reads have the size of the objects that were written to prepare the run."""
+    sizes: Sizes = {"read": Counter(), "write": Counter()}
+    prepared = ""
+    for preparing, op, ratio, config in _WORK.findall(_XML_COMMENT.sub("", text)):
+        if preparing:
+            prepared = preparing
+            continue
+        account.rows += 1
+        size = _SIZE.search(config) or _SIZE.search(prepared)
+        if op not in sizes or size is None:
+            account.drop(f"{op} has no size")
+            continue
+        account.kept += 1
+        sizes[op][_in_blocks(int(size[1]) * 1000 ** " KMG".index(size[2] or " "))] += int(ratio)
+    return sizes

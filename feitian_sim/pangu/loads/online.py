@@ -1,0 +1,156 @@
+"""Load of online services: small appends to log files, reads and writes anywhere in random access files.
+
+Each client process makes a log file and a random access file of its own first. Everything about an operation is drawn
+when it begins, so that a slow system changes no later draw of an open load.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from itertools import accumulate
+from typing import Any
+
+from feitian_sim.kernel import SECOND, SimulatedError, Simulation, SizeDistribution, Stream
+from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.loads.mix_files import read_mix
+from feitian_sim.pangu.loads.online_config import MixFile, OnlineLoad, OnlineMix
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import MixDropped, MixRead
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.traces import TraceAccount
+
+Steps = Generator[Any, Any, Any]
+#: Bytes of each write by which a random access file gets its first content.
+_FILL_BYTES = 1 << 20
+_OPS = ("append", "read", "write", "flush")
+
+
+class OnlineProcesses:
+    """One load: its client processes, and the operations that they share."""
+
+    def __init__(self, config: OnlineLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self._account: TraceAccount | None = None
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._context = context
+        self._sim: Simulation = context.sim
+        mix = self.config.mix
+        if isinstance(mix, MixFile):
+            mix, self._account = read_mix(context.data_file(mix.file))
+        self._mix = mix
+        self._processes = [
+            _Process(client, self._sim, f"/{self.name}/{number}", self.config, mix)
+            for number, client in enumerate(context.pangu_clients(self.name, self.config.processes, "online"))
+        ]
+        self._pace = Pace.of(context, self.name, self._begin, self.config)
+        self._sim.final_probes.append(self._pace.tell_account)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        if self._account is not None:
+            self._sim.emit(MixRead(self.name, self._account.rows, self._account.kept))
+            for why, rows in sorted(self._account.dropped.items()):
+                self._sim.emit(MixDropped(self.name, why, rows))
+        self._sim.call_at(self.config.start, self._make_files)
+        self._sim.call_at(self.config.start + self.config.warm, self._pace.start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    def _make_files(self) -> None:
+        for process in self._processes:
+            self._sim.process(process.make_files())
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        """Draw an operation. A client of a closed load has its own draws, since it begins when its last one ends."""
+        entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
+        draws = self._context.stream(self.name, entity, "operation")
+        process = self._processes[worker % len(self._processes)]
+        self._sim.process(_told(process.operation(*self._drawn(draws)), ended))
+
+    def _drawn(self, draws: Stream) -> tuple[str, int, float]:
+        """The operation, its size, and the quantile of its place in the file."""
+        ends = list(accumulate(getattr(self._mix, op) for op in _OPS))
+        chosen = draws.uniform() * ends[-1]
+        op = next(op for op, end in zip(_OPS, ends, strict=True) if chosen < end)
+        size: SizeDistribution | None = getattr(self._mix, f"{op}_size", None)
+        size_bytes = 0 if size is None else max(1, size.sample(draws))
+        return op, size_bytes, draws.uniform()
+
+
+class _Process:
+    """A client process and its files."""
+
+    def __init__(self, client: PanguClient, sim: Simulation, folder: str, config: OnlineLoad, mix: OnlineMix) -> None:
+        self._client = client
+        self._sim = sim
+        self._folder = folder
+        self._config = config
+        self._mix = mix
+        #: Is triggered when the files are there; operations wait for it.
+        self._made = sim.event()
+
+    def make_files(self) -> Steps:
+        """Make the files that the mix needs."""
+        if self._mix.append:
+            make = self._client.create_log if self._config.appends_to == "log" else self._client.create
+            self._log, self._log_path = yield from self._made_as("log", make)
+        if self._mix.read or self._mix.write or self._mix.flush:
+            # Filling the file is set-up, and operations without a load do not count in the metrics of loads.
+            load, self._client.load = self._client.load, ""
+            self._blocks, _ = yield from self._made_as("blocks", self._new_blocks)
+            self._client.load = load
+        self._made.succeed()
+
+    def _new_blocks(self, path: str) -> Steps:
+        """Create a random access file, and write it once from beginning to end."""
+        block_bytes = self._config.block_size
+        size_bytes = self._config.file_size - self._config.file_size % block_bytes
+        made = yield from self._client.create_blocks(path, size_bytes, block_bytes)
+        step = max(block_bytes, _FILL_BYTES - _FILL_BYTES % block_bytes)
+        for offset in range(0, size_bytes, step):
+            yield from made.write(offset, min(step, size_bytes - offset))
+        yield from made.flush()
+        return made
+
+    def _made_as(self, name: str, make: Callable[[str], Steps]) -> Steps:
+        """Make a file, under another name after each failure; returns it with its path."""
+        attempt = 0
+        while True:
+            path = f"{self._folder}/{name}-{attempt}"
+            try:
+                return (yield from make(path)), path
+            except SimulatedError:
+                attempt += 1
+                yield self._sim.timeout(SECOND)
+
+    def operation(self, op: str, size_bytes: int, place: float) -> Steps:
+        """Carry out an operation; ``place``: the quantile of where it begins in the random access file."""
+        if not self._made.triggered:
+            yield self._made
+        if op == "append" and self._log is not None:
+            yield from self._log.append(size_bytes)
+        elif op == "append":
+            yield from self._client.append(self._log_path, size_bytes)
+        elif op == "flush":
+            yield from self._blocks.flush()
+        else:
+            blocks, block_bytes = self._blocks, self._config.block_size
+            count = min(-(-size_bytes // block_bytes), blocks.size_bytes // block_bytes)
+            first = int(place * (blocks.size_bytes // block_bytes - count + 1))
+            act = blocks.read if op == "read" else blocks.write
+            yield from act(first * block_bytes, count * block_bytes)
+
+
+def _told(operation: Steps, ended: Ended) -> Steps:
+    """Carry out an operation, and say whether it has succeeded."""
+    try:
+        yield from operation
+    except SimulatedError:
+        ended(False)
+    else:
+        ended(True)

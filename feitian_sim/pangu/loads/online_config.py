@@ -1,0 +1,168 @@
+"""Configuration of online loads: small appends, reads and writes, in a mix that is written out, named, or from a file.
+
+The named mixes are those of published block traces and of benchmarks' configurations. :mod:`.mix_files` has read them,
+and reads others; what it keeps and drops is said there.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from types import MappingProxyType
+from typing import Annotated, Any, Literal
+
+from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
+
+from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
+from feitian_sim.workloads.paced_config import PacedLoad, weight
+
+
+class OnlineMix(StrictModel):
+    """Weights of the operations, relative to each other."""
+
+    append: float = weight("appends to log files")
+    read: float = weight("reads anywhere in random access files")
+    write: float = weight("writes anywhere in random access files")
+    flush: float = weight("flushes of a random access file, which make its writes durable")
+    append_size: SizeDistribution = Field(
+        default=written("4KiB"),
+        description="Size of an append, in size units, or a distribution; default 4KiB. Source: a page of a database.",
+    )
+    read_size: SizeDistribution = Field(
+        default=written("4KiB"), description="Size of a read, rounded up to whole blocks; as append_size."
+    )
+    write_size: SizeDistribution = Field(
+        default=written("4KiB"), description="Size of a write, rounded up to whole blocks; as append_size."
+    )
+
+    @model_validator(mode="after")
+    def _something(self) -> OnlineMix:
+        if not self.append + self.read + self.write:
+            raise ValueError("one of append, read and write needs a weight above 0")
+        return self
+
+
+class MixFile(StrictModel):
+    """A block trace or a benchmark's configuration, of which the proportions and sizes are taken."""
+
+    file: str = Field(
+        min_length=1,
+        description="A block trace (.trace, .csv), Filebench's .f or COSBench's .xml, plain or .gz. Looked for beside "
+        "the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data.",
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class NamedMix:
+    """A mix that a scenario can name: the file that it is from, what it is, and the mix as a scenario writes it."""
+
+    file: str
+    what_it_is: str
+    mix: dict[str, Any]
+
+
+def _sizes(shares: Mapping[str, float]) -> dict[str, Any]:
+    return {"kind": "empirical", "values": list(shares), "weights": list(shares.values())}
+
+
+#: The mixes that a scenario can name, as :func:`~feitian_sim.pangu.loads.mix_files.read_mix` has read them from the files.
+MIXES: Mapping[str, NamedMix] = MappingProxyType(
+    {
+        "oltp": NamedMix(
+            "bench_configs/filebench_oltp.f",
+            "a database with its log",
+            {"append": 0.000284, "read": 0.909, "write": 0.0909, "append_size": "256KiB"},
+        ),
+        "tpcc": NamedMix(
+            "block_io/tpcc-small.trace.gz",
+            "the disks of a database under TPC-C",
+            {
+                "read": 0.631,
+                "write": 0.369,
+                "read_size": "8KiB",
+                "write_size": _sizes({"4KiB": 0.0195, "8KiB": 0.935, "16KiB": 0.0453}),
+            },
+        ),
+        "virtual-disk": NamedMix(
+            "block_io/cloudPhysicsIO_h1.csv.gz",
+            "the disk of a virtual machine",
+            {
+                "read": 0.399,
+                "write": 0.601,
+                "read_size": _sizes({"4KiB": 0.0564, "8KiB": 0.382, "60KiB": 0.0563, "64KiB": 0.505}),
+                "write_size": _sizes(
+                    {"4KiB": 0.384, "8KiB": 0.0787, "16KiB": 0.0431, "60KiB": 0.0665, "64KiB": 0.257, "68KiB": 0.171}
+                ),
+            },
+        ),
+        "mail": NamedMix(
+            "bench_configs/filebench_varmail.f",
+            "a mail server",
+            {"append": 0.5, "read": 0.5, "append_size": "8KiB", "read_size": "16KiB"},
+        ),
+        "objects": NamedMix(
+            "bench_configs/cosbench_workload-config.xml",
+            "an object store",
+            {"read": 0.8, "write": 0.2, "read_size": "64KiB", "write_size": "64KiB"},
+        ),
+    }
+)
+
+
+def _named(value: Any) -> Any:
+    if not isinstance(value, str):
+        return value
+    if value not in MIXES:
+        raise ValueError(f"there is no mix {value!r} (mixes: {', '.join(MIXES)}; or {{file: ...}}, or {{read: 1}})")
+    return MIXES[value].mix
+
+
+def _form(value: Any) -> str:
+    return "file" if isinstance(value, MixFile) or (isinstance(value, dict) and "file" in value) else "mix"
+
+
+Mix = Annotated[
+    Annotated[OnlineMix, Tag("mix")] | Annotated[MixFile, Tag("file")], Discriminator(_form), BeforeValidator(_named)
+]
+
+
+class OnlineLoad(PacedLoad):
+    """Small appends to log files, and reads and writes anywhere in random access files: the work of online services."""
+
+    kind: Literal["online"]
+    mix: Mix = Field(
+        description="Proportions and sizes of appends, reads and writes: {append: 1, append_size: 4KiB}, {file: x.f}, "
+        f"or a name ({'; '.join(f'{name}, {mix.what_it_is}' for name, mix in MIXES.items())}).",
+        examples=["oltp", {"append": 0.5, "read": 0.5, "read_size": "8KiB"}],
+    )
+    processes: int = Field(
+        default=8,
+        ge=1,
+        description="Client processes that share the operations, each with a log file and a random access file of its "
+        "own, on the client machines (count); default 8. Source: chosen.",
+    )
+    file_size: Size = Field(
+        default=written("4MiB"),
+        gt=0,
+        description="Size of each random access file, which is written once before the first operation, in size units; "
+        "default 4MiB. Source: own assumption: in the model of a disk a larger file is not slower.",
+    )
+    block_size: Size = Field(
+        default=written("4KiB"), gt=0, description="Its blocks, in size units; default 4KiB. Source: a page of memory."
+    )
+    appends_to: Literal["log", "file"] = Field(
+        default="log",
+        description="Where appends go: to log files, whose client sends them to all replicas at once, or to ordinary "
+        "files, whose replicas get them one from another (no unit); default log. Source: P12.",
+    )
+    warm: Duration = Field(
+        default=written("5s"),
+        description="Time from the start to the first operation, in which the files are made, in time units; default 5s. "
+        "Source: own assumption, longer than it takes on a healthy cluster.",
+    )
+
+    @model_validator(mode="after")
+    def _has_blocks(self) -> OnlineLoad:
+        if self.file_size < self.block_size:
+            raise ValueError("file_size must not be below block_size: a random access file has a block at least")
+        return self

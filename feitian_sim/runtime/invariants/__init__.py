@@ -1,0 +1,1 @@
+"""Invariants that hold for the servers of every subsystem."""

@@ -1,0 +1,1 @@
+"""Rules of `feitian lint` that read several subsystems, or the faults."""

@@ -1,0 +1,156 @@
+"""Checks of the rules in the section ``shennong``: what they watch is reported, and they do not silence each other."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterator, Sequence
+from graphlib import CycleError, TopologicalSorter
+
+from feitian_sim.faults.cluster_names import places, process_name
+from feitian_sim.faults.config import FaultConfig
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.roles import roles
+from feitian_sim.scenario.source.schema_walk import branches
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from feitian_sim.shennong.alarms import silencers
+from feitian_sim.shennong.figures import FIGURES, GIVEN, subject_of
+from feitian_sim.shennong.places import selects
+from feitian_sim.shennong.rules.rule import RuleOptions
+from feitian_sim.shennong.rules.threshold import ThresholdRule
+from feitian_sim.shennong.truth import BAD_RELEASE
+
+_RULES: KeyPath = ("shennong", "rules")
+#: Figures that are never above 1.
+_SHARES = tuple(name for name in FIGURES if name.endswith("_ratio") and name != "machine.slowdown_ratio")
+#: The keys of rules that name a figure.
+_FIGURES = ("figure", "over", "load")
+
+
+def _rules(draft: Draft) -> Sequence[RuleOptions]:
+    config = draft.scenario.shennong
+    return config.rules if config is not None and draft.sound(("shennong",)) else ()
+
+
+def rules_have_figures(draft: Draft) -> Iterator[Problem]:
+    """Every figure that a rule watches is reported, and figures that it compares have the same subjects."""
+    parts = draft.scenario.configured()
+    for place, rule in enumerate(_rules(draft)):
+        named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
+        for key, figure in named:
+            if figure not in FIGURES and not _is_given(figure, parts):
+                known = [*FIGURES, *(name for name in GIVEN if _is_given(name, parts))]
+                message = f"nobody reports the figure {figure!r}{suggestion(figure, known)}"
+                yield draft.problem((*_RULES, place, key), message)
+            elif subject_of(figure) not in ("machine", subject_of(rule.figure)):
+                message = f"{figure} is of each {subject_of(figure)}, and {rule.figure} of each {subject_of(rule.figure)}"
+                yield draft.problem((*_RULES, place, key), f"{message}: name one of the same, or of machines")
+        if rule.group == "role" and subject_of(rule.figure) != "process":
+            message = f"{rule.figure} is of each {subject_of(rule.figure)}, which has no role: group by machine or rack"
+            yield draft.problem((*_RULES, place, "group"), message)
+
+
+def _is_given(figure: str, parts: Container[str]) -> bool:
+    """Whether servers of one of these subsystems give the number. What those of others than the platform's give is not
+    known."""
+    of, _, name = figure.partition(".")
+    return of in parts and bool(name) and (figure in GIVEN or of not in [one.name for one in SUBSYSTEMS])
+
+
+def rules_have_samples(draft: Draft) -> Iterator[Problem]:
+    """No figure is sent, and no rule judged, more often than samples are taken."""
+    config = draft.scenario.shennong
+    if config is None or not draft.sound(("shennong",)):
+        return
+    periods: list[tuple[KeyPath, int | None]] = [
+        (("shennong", "period"), config.period),
+        (("shennong", "analysis", "period"), config.analysis.period),
+        *(((*_RULES, place, "period"), rule.period) for place, rule in enumerate(config.rules)),
+    ]
+    for path, period in periods:
+        if period is not None and period < config.inspect:
+            every = format_duration(config.inspect)
+            message = (
+                f"shorter than the time between samples, {every} (shennong.inspect): write {every}, or a multiple of it"
+            )
+            yield draft.problem(path, f"a period of {format_duration(period)} is {message}")
+
+
+def rules_silence_others(draft: Draft) -> Iterator[Problem]:
+    """Names are unique, silenced rules exist, and no rule silences itself by way of others."""
+    rules = _rules(draft)
+    names = [rule.name for rule in rules]
+    for place, rule in enumerate(rules):
+        if rule.name in names[:place]:
+            first = draft.source.value((*_RULES, names.index(rule.name), "name"))
+            yield draft.problem((*_RULES, place, "name"), f"another rule is called {rule.name!r}, at {first}")
+        for number, name in enumerate(rule.silences):
+            if name not in names:
+                message = f"there is no rule {name!r} to silence{suggestion(name, names)}"
+                yield draft.problem((*_RULES, place, "silences", number), message)
+    try:
+        TopologicalSorter(silencers(rules)).prepare()
+    except CycleError as error:
+        # Each silences the next.
+        circle = error.args[1]
+        message = f"rules silence each other in a circle, {' -> '.join(circle)}: take one of them out of silences"
+        yield draft.problem((*_RULES, names.index(circle[0]), "silences"), message)
+
+
+def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
+    """The pattern of each rule matches a machine, a disk or a process, or a whole rack or role."""
+    rules = [(place, rule) for place, rule in enumerate(_rules(draft)) if rule.where != "*"]
+    if not rules or not draft.sound(("cluster",)):
+        return
+    running = roles(draft.scenario)
+    there = places(draft.scenario.cluster, running)
+    processes = [process_name(role, machine) for role, machines in running.items() for machine in machines]
+    subjects = {"machine": there.machines, "disk": there.disks, "process": processes}
+    for place, rule in rules:
+        names = subjects[subject_of(rule.figure)]
+        if not any(selects(rule.where, name) for name in names):
+            message = (
+                f"{rule.where!r} matches no {subject_of(rule.figure)}; machines are {there.machines[0]} to "
+                f"{there.servers[-1]}, and * stands for any letters"
+            )
+            yield draft.problem((*_RULES, place, "where"), message)
+
+
+def rules_mean_faults(draft: Draft) -> Iterator[Problem]:
+    """Faults that a rule is meant to notice: kinds that there are, or a release with a mistake."""
+    kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
+    for place, rule in enumerate(_rules(draft)):
+        for number, kind in enumerate(rule.means):
+            if kind not in kinds:
+                message = f"there is no kind of fault {kind!r}{suggestion(kind, kinds)}"
+                yield draft.problem((*_RULES, place, "means", number), message)
+
+
+def rule_set_has_rules(draft: Draft) -> Iterator[Problem]:
+    """The set that is in force has a rule."""
+    config = draft.scenario.configured().get("shennong")
+    sets = {rule.rule_set for rule in _rules(draft) if rule.rule_set is not None}
+    if config is not None and config.rule_set is not None and config.rule_set not in sets and draft.sound(("shennong",)):
+        message = f"no rule has rule_set: {config.rule_set}{suggestion(config.rule_set, sets)}"
+        yield draft.problem(("shennong", "rule_set"), message)
+
+
+def rules_can_fire(draft: Draft) -> Iterator[Problem]:
+    """The limit of a share is a share."""
+    for place, rule in enumerate(_rules(draft)):
+        key = "above" if rule.above is not None else "below"
+        limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.figure in _SHARES else 0
+        if limit > 1:
+            message = f"{rule.figure} is a share of 100% at most, and {limit:g} is {100 * limit:g}%"
+            yield draft.problem((*_RULES, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
+
+
+ALARM_CHECKS = (
+    rules_have_figures,
+    rules_have_samples,
+    rules_silence_others,
+    rules_have_subjects,
+    rules_mean_faults,
+    rule_set_has_rules,
+    rules_can_fire,
+)

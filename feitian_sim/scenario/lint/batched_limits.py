@@ -1,0 +1,127 @@
+"""Limits of the two models of Pangu: the memory that a dataset needs, and what the batched model leaves out."""
+
+from __future__ import annotations
+
+import math
+import os
+from pathlib import Path
+from typing import Any
+
+import numpy as np
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.runtime.lint import dotted
+from feitian_sim.scenario.changed_keys import changed_keys
+from feitian_sim.scenario.lint.ineffective_options import builtin_rebalancer
+from feitian_sim.scenario.model import Scenario
+
+# Bytes at the peak of a run, measured: of a process with its libraries, of a disk, and of a piece in the explicit model.
+_PROCESS_BYTES = 500 << 20
+_DISK_BYTES = 8_000
+_EXPLICIT_PIECE_BYTES = 50
+#: Quantiles of the file sizes from which the number of chunks is estimated.
+_QUANTILES = 4096
+#: The kinds of faults that stop servers, cut them off, slow their links or disks down, or destroy data.
+_SIMULATED = (
+    "machine-crash", "machine-loss", "process-kill", "process-pause", "process-restart-storm", "rack-power-loss",
+    "rack-pdu", "cluster-brownout", "operator-rolling-restart", "switch-loss", "link-loss", "network-bandwidth",
+    "network-partition", "network-flap", "disk-fail", "disk-slow", "disk-hang", "disk-sector-error", "disk-bitrot",
+    "disk-lost-write", "disk-misdirect", "disk-wiped",
+)  # fmt: skip
+#: The keys that the batched model does not read: it has no clients, messages, master processes or foreground traffic.
+IGNORED_KEYS = (
+    "pangu.log", "pangu.election", "pangu.coding", "pangu.lease", "pangu.writer_lease", "pangu.reclaim_after",
+    "pangu.heartbeat.elide", "pangu.report_every", "pangu.repair.weight", "pangu.repair.bundle", "pangu.hot",
+    "pangu.log_file", "pangu.block_file", "pangu.request", "pangu.survey", "pangu.client",
+    "pangu.snapshot_bytes_per_chunk", "cluster.sharing", "cluster.network.latency", "cluster.network.rate_delay",
+    "cluster.network.stall_timeout", "cluster.sample_machines", "kuafu", "zhongkui",
+)  # fmt: skip
+
+
+def chunk_count(config: PanguConfig) -> int:
+    """The expected number of chunks of data in the dataset."""
+    if config.dataset is None:
+        return 0
+    sizes = np.maximum(config.dataset.file_size.quantiles((np.arange(_QUANTILES) + 0.5) / _QUANTILES), 1.0)
+    sizes = np.minimum(sizes, config.dataset.bytes)
+    return math.ceil(config.dataset.bytes * float(np.ceil(sizes / config.chunk_size).sum() / sizes.sum()))
+
+
+def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
+    """The memory of the batched model with so many group tables (:mod:`feitian_sim.pangu.batched.group_table`)."""
+    assert scenario.pangu is not None, "only Pangu has a batched model"
+    chunks, scheme, disks = chunk_count(scenario.pangu), scenario.pangu.scheme, scenario.cluster.disk_count
+    groups = scheme.groups_for(chunks)
+    # A record with ticket, state and padding, lengths and disks; and the index.
+    table_bytes = groups * (6 + 4 * scheme.data_count + scheme.width * ((2 if disks < 1 << 16 else 4) + 4.25))
+    return round(_PROCESS_BYTES + tables * (table_bytes + disks * _DISK_BYTES))
+
+
+def machine_bytes() -> int:
+    """The memory of this machine, or of the container in which this process runs if that has less."""
+    physical_bytes = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
+    try:
+        return min(physical_bytes, int(Path("/sys/fs/cgroup/memory.max").read_text(encoding="ascii")))
+    except (OSError, ValueError):
+        return physical_bytes
+
+
+def check_memory(scenario: Scenario, tables: int | None = None) -> None:
+    """Raises ScenarioError if the dataset needs more memory than there is.
+
+    ``tables``: group tables of the batched model; None for the explicit model.
+    """
+    config = scenario.pangu
+    if config is None or config.dataset is None:
+        return
+    chunks, there_bytes = chunk_count(config), machine_bytes()
+    needed_bytes = least_bytes = batched_bytes(scenario, tables or 1)
+    if tables is None:
+        needed_bytes = _PROCESS_BYTES + config.scheme.groups_for(chunks) * config.scheme.width * _EXPLICIT_PIECE_BYTES
+    if needed_bytes <= there_bytes:
+        return
+    remedy = "make pangu.dataset.bytes smaller, or pangu.chunk_size and the files larger"
+    if least_bytes <= there_bytes:
+        remedy = f"set pangu.model: batched, which needs {least_bytes / 2**30:,.1f} GiB, or {remedy}"
+    raise ScenarioError(
+        f"pangu.dataset: {rounded_size(config.dataset.bytes)} in about {chunks:,} chunks need "
+        f"{needed_bytes / 2**30:,.1f} GiB of memory, and this machine has {there_bytes / 2**30:,.1f} GiB: {remedy}"
+    )
+
+
+def left_out(scenario: Scenario) -> tuple[str, ...]:
+    """The parts of a scenario that have no effect in the batched model, one sentence for each kind of thing."""
+    assert scenario.pangu is not None, "only Pangu has a batched model"
+    kinds = [fault.kind for fault in scenario.faults if fault.kind not in _SIMULATED]
+    targets = [getattr(fault, "target", None) for fault in scenario.faults]
+    named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
+    others = [one.name for one in scenario.subsystems if one.name in scenario.configured() and not one.automatic]
+    parts: dict[str, list[Any]] = {
+        "the loads": ["no client reads or writes"] if scenario.load else [],
+        "the other subsystems": [name for name in others if name not in ("pangu", "nuwa")],
+        "these faults": kinds,
+        "the servers of these roles, so that a fault stops nothing but their machines": [
+            role for role in named if role not in (None, "pangu.chunkserver")
+        ],
+        "these keys": _ignored_keys(scenario, scenario.pangu),
+    }
+    return tuple(
+        f"the batched model leaves out {what}: {', '.join(dict.fromkeys(map(str, found)))}"
+        for what, found in parts.items()
+        if found
+    )
+
+
+def _ignored_keys(scenario: Scenario, pangu: PanguConfig) -> list[str]:
+    """The keys that differ from their defaults although the batched model does not read them."""
+    keys = list(IGNORED_KEYS)
+    if pangu.code is not None:
+        # The dataset is coded from the start, and nothing is written later.
+        keys.append("pangu.replicas")
+    if scenario.nuwa is not None:
+        keys += [f"nuwa.{name}" for name in type(scenario.nuwa).model_fields]
+    found = [dotted(path) for key in keys for path in changed_keys(scenario, key)]
+    rebalancer = builtin_rebalancer(pangu)
+    return found + ["pangu.rebalance.disks"] * (rebalancer is not None and rebalancer.disks is not None)

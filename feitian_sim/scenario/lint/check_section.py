@@ -1,0 +1,94 @@
+"""Checks of the section ``check``: unknown ids, profiles and loads, and budgets of faults that cannot be survived."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from difflib import get_close_matches
+
+from feitian_sim.checking.config import BudgetConfig
+from feitian_sim.faults.cluster_names import places
+from feitian_sim.faults.swarm import PROFILES
+from feitian_sim.runtime.lint import Problem
+from feitian_sim.scenario.invariants import known_ids, safety_ids
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.roles import log_sizes
+
+
+def check_is_possible(draft: Draft) -> Iterator[Problem]:
+    """The invariants, the profile and the loads are known, and the budget of faults leaves a quorum of each group."""
+    scenario = draft.scenario
+    if not draft.sound(("cluster",), ("cluster", "machine"), ("pangu",), ("nuwa",), ("load",), ("check",)):
+        return
+    check = scenario.check
+    if check is None:
+        return
+    ids = known_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+    for name in check.invariants or ():
+        if name not in ids:
+            yield draft.problem(("check", "invariants"), _unknown("invariant", name, ids, "feitian list invariants"))
+    if check.profile not in PROFILES:
+        yield draft.problem(("check", "profile"), _unknown("profile", check.profile, tuple(PROFILES)))
+    names = tuple(load_names(scenario.load))
+    for name in check.sometimes:
+        if name not in names:
+            yield draft.problem(("check", "sometimes", name), _unknown("load", name, names))
+    draws = check.invariants is None and check.liveness is None and check.profile != "none"
+    if draws and check.faults_until + check.converge >= scenario.duration:
+        until_s, converge_s, duration_s = (one / 1e9 for one in (check.faults_until, check.converge, scenario.duration))
+        yield draft.problem(
+            ("check", "converge"),
+            f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to judge: "
+            f"make duration ({duration_s:g}s) longer than {until_s + converge_s:g}s, or one of them shorter",
+        )
+    if check.liveness is not None:
+        machines = places(scenario.cluster, {}).machines
+        for name in check.liveness.core:
+            if name not in machines:
+                yield draft.problem(("check", "liveness", "core"), _unknown("machine", name, tuple(machines)))
+        safety = safety_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+        named = ids if check.invariants is None else check.invariants
+        if check.liveness.after >= scenario.duration and any(one not in safety for one in named):
+            text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"
+            yield draft.problem(("check", "liveness", "after"), text)
+    # The smallest group survives least, so what is right for it is right for all.
+    for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):
+        if text := _no_majority(check.budget, role, members):
+            key = "servers_down" if check.budget.down_of(members) > (members - 1) // 2 else "disks_lost"
+            yield draft.problem(("check", "budget", key), text)
+            break
+    if (pangu := scenario.pangu) is None:
+        return
+    budget = check.budget
+    # The default is lowered to pangu.replicas when the checker is built.
+    if pangu.replicas < budget.replicas != BudgetConfig().replicas:
+        yield draft.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {pangu.replicas}")
+    traded = min(map(budget.down_of, log_sizes(scenario).values()), default=0) if budget.lost_instead else 0
+    if budget.disks_lost + traded > pangu.tolerated_losses:
+        key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "lost_instead"
+        yield draft.problem(
+            ("check", "budget", key),
+            f"the budget loses the disks of {budget.disks_lost + traded} machines, and pangu.replicas and "
+            f"pangu.redundancy promise to survive {pangu.tolerated_losses}: lower it, or add redundancy",
+        )
+
+
+def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
+    """Why the budget leaves no majority of a group, with the remedies; empty when it leaves one."""
+    down, lost, most = budget.down_of(members), budget.disks_lost, (members - 1) // 2
+    # A member that has lost its disk no longer votes.
+    if down + lost <= most:
+        return ""
+    default = " (the default)" if budget.servers_down is None else ""
+    right_lost = min(lost, most)
+    return (
+        f"servers_down {down}{default} + disks_lost {lost} = {down + lost} of {members} members of {role} cannot be "
+        f"survived: a majority is {members // 2 + 1}, so the sum may be at most {most}; say servers_down: "
+        f"{most - right_lost}, disks_lost: {right_lost}, or give {role} {2 * (down + lost) + 1} members"
+    )
+
+
+def _unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
+    near = get_close_matches(found, names, n=1)
+    hint = f", did you mean {near[0]}?" if near else ""
+    return f"there is no {what} {found!r}{hint} ({see or ', '.join(names) or 'there is none'})"

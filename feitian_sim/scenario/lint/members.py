@@ -1,0 +1,51 @@
+"""Checks of ``nuwa.orders``: each change of members is possible after those before it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from feitian_sim.faults.cluster_names import machine_of, places
+from feitian_sim.faults.targets import unknown
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import Problem
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.roles import NUWA_ROLE, roles
+
+
+def members_can_change(draft: Draft) -> Iterator[Problem]:
+    """A server that leaves is a member and not the last one. A newcomer has a machine with a disk to itself."""
+    scenario = draft.scenario
+    if not draft.sound(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):
+        return
+    nuwa = scenario.nuwa
+    if nuwa is None or not nuwa.changes_members:
+        return
+    if scenario.dayu is not None:
+        text = "Dayu decides where Nuwa's servers run: use the operation machine-decommission, which replaces a server"
+        yield draft.problem(("nuwa", "orders" if nuwa.orders else "replace_lost_every"), text)
+        return
+    members = list(roles(scenario).get(NUWA_ROLE, ()))
+    used = set(members)
+    able = dict.fromkeys(machine_of(disk) for disk in places(scenario.cluster, {}).disks)
+    if nuwa.replace_lost_every is not None and not set(able) - used - {order.joining for order in nuwa.orders}:
+        yield draft.problem(
+            ("nuwa", "replace_lost_every"), "no machine is left for a new server: add machines with disks"
+        )
+    for position, order in sorted(enumerate(nuwa.orders), key=lambda one: one[1].at):
+        path, free = ("nuwa", "orders", position), tuple(name for name in able if name not in used)
+        if order.at >= scenario.duration:
+            text = f"at {format_duration(order.at)} the simulation is over: it lasts {format_duration(scenario.duration)}"
+            yield draft.problem((*path, "at"), text)
+        if order.leaving and order.leaving not in members:
+            text = f"{order.leaving} has no server of Nuwa at that time: name one of {', '.join(members)}"
+            yield draft.problem((*path, "machine"), text)
+            return
+        if order.joining and order.joining not in free:
+            text = unknown("machine with a disk that never had a server", order.joining, free)
+            yield draft.problem((*path, "by" if order.leaving else "machine"), text)
+            return
+        members = [name for name in (*members, order.joining) if name and name != order.leaving]
+        used.add(order.joining)
+        if not members:
+            yield draft.problem(path, "the last server cannot be removed: add another one before, or replace it")
+            return

@@ -1,0 +1,182 @@
+"""Checks of the section ``dayu``: its releases are of modules that exist, and its orders can be carried out."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterator, Sequence
+
+from pydantic import ValidationError
+
+from feitian_sim.dayu.config import PackageConfig
+from feitian_sim.dayu.plan import PACKAGE, Batch, PlanRefused
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import KeyPath, Problem, dotted, suggestion
+from feitian_sim.runtime.releases import with_parameters
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.rollouts import DEPLOYMENT, RolloutPlans, dayu_roles, planned
+from feitian_sim.scenario.source.validation_errors import problems_of
+from feitian_sim.shennong.figures import FIGURES, subject_of
+from feitian_sim.shennong.places import selects
+from feitian_sim.shennong.rules.rule import RuleOptions
+
+_CRASHES = ("process.restarts_count", "process.up", "process.responding")
+#: For each key of a release that states a defect, the figures of its process or machine that show it.
+_SYMPTOMS = {
+    "errors": ("process.failed_answers_ratio",),
+    "understands": ("process.failed_answers_ratio",),
+    "damaged": ("process.failed_calls_ratio",),
+    "answer_delay": ("process.answer_s",),
+    "crash_after": _CRASHES,
+    "memory": ("process.memory_bytes", "machine.memory_used_ratio", *_CRASHES),
+}
+
+
+def releases_are_possible(draft: Draft) -> Iterator[Problem]:
+    """Each release is of a module of the scenario, and changes only keys that its processes read when they start."""
+    config = draft.scenario.dayu
+    if config is None or not _is_sound(draft):
+        return
+    modules = dict.fromkeys(role.module for role in dayu_roles(draft.scenario))
+    configs = draft.scenario.configured()
+    known = {one.name: one.parameters for one in draft.scenario.subsystems}
+    for place, release in enumerate(config.releases):
+        path: KeyPath = ("dayu", "releases", place)
+        if release.module not in modules:
+            message = f"there is no module {release.module!r}{suggestion(release.module, modules)}"
+            yield draft.problem((*path, "module"), message)
+            continue
+        allowed = known.get(release.module, ())
+        wrong = [key for key in release.parameters if key not in allowed]
+        for key in wrong:
+            message = f"a release of {release.module} cannot change {key!r}{suggestion(key, allowed)}"
+            yield draft.problem((*path, "parameters", key), message)
+        if release.parameters and not wrong:
+            try:
+                with_parameters(configs[release.module], release.release)
+            except ValidationError as error:
+                changed = (*path, "parameters")
+                for one in problems_of(draft.source.part(changed), type(configs[release.module]), error.errors()):
+                    yield Problem(one.position, one.message, f"{dotted(changed)}.{one.key}")
+
+
+def care_names_roles(draft: Draft) -> Iterator[Problem]:
+    """``at_once`` has roles that Dayu installs."""
+    config = draft.scenario.dayu
+    if config is None or not config.care.at_once or not _is_sound(draft):
+        return
+    names = [role.name for role in dayu_roles(draft.scenario)]
+    for name in config.care.at_once:
+        if name not in names:
+            yield draft.problem(("dayu", "care", "at_once", name), f"there is no role {name!r}{suggestion(name, names)}")
+
+
+def rollouts_are_possible(draft: Draft) -> Iterator[Problem]:
+    """No order is one that Dayu would refuse."""
+    plans = _plans(draft)
+    for order, refused in plans.refused if plans is not None else ():
+        yield draft.problem(_place(draft, order, refused), str(refused))
+
+
+def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
+    """Warning: an upgrade is ordered while the one before probably still runs, or after the end."""
+    plans = _plans(draft)
+    if plans is None:
+        return
+    for order, last in plans.too_soon:
+        message = (
+            f"Dayu refuses this unless the rollout of dayu.orders[{last.order}] ends early: that takes "
+            f"{format_duration(last.least_ns)} at least"
+        )
+        yield draft.problem(("dayu", "orders", order, "at"), message)
+    duration = draft.scenario.duration
+    for rollout in plans.rollouts if draft.sound(("duration",)) else ():
+        if rollout not in plans.cut_short and rollout.at_ns + rollout.least_ns >= duration:
+            message = (
+                f"the rollout cannot end in time: it takes {format_duration(rollout.least_ns)} at least, and the "
+                f"simulation lasts {format_duration(duration)}"
+            )
+            yield draft.problem(("dayu", "orders", rollout.order, "at"), message)
+
+
+def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
+    """Warning: a release with a defect is rolled out, and no rule of Shennong can raise an alarm at its gates in time."""
+    plans, config, shennong = _plans(draft), draft.scenario.dayu, draft.scenario.shennong
+    if plans is None or config is None:
+        return
+    rules = [rule for rule in shennong.rules if rule.rule_set in (None, shennong.rule_set)] if shennong else []
+    for place, release in enumerate(config.releases):
+        batches = [
+            batch
+            for rollout in plans.rollouts
+            if rollout.order != DEPLOYMENT and rollout.versions.get(release.module) == release.version
+            for batch in rollout.batches
+            if batch.role.startswith(f"{release.module}.") and not batch.role.endswith(PACKAGE)
+            if release.release_of(batch.role).is_bad
+        ]
+        if not batches:
+            continue
+        path, name = ("dayu", "releases", place), f"{release.module} {release.version}"
+        figures = [figure for key, shown_by in _SYMPTOMS.items() if _has_defect(release, key) for figure in shown_by]
+        seeing = [rule for rule in rules if _can_see(rule, figures, batches)]
+        if shennong is None or not seeing:
+            message = (
+                f"no gate can see an alarm for the defect of {name}, so dayu.care.on_alarm will not stop it: add a rule "
+                f"to shennong.rules that watches {figures[0]} of {release.role or batches[-1].role}"
+            )
+            yield draft.problem(path, message)
+            continue
+        needed_ns = min((rule.period or shennong.period) + rule.held for rule in seeing)
+        if batches[0].soak_ns < needed_ns:
+            key = "canary_for" if config.care.canary else "soak"
+            message = (
+                f"the first gate of {name} opens after {format_duration(batches[0].soak_ns)}, and shennong.rules may "
+                f"need {format_duration(needed_ns)} (period + held) to raise an alarm: raise dayu.care.{key}"
+            )
+            written = ("dayu", "care", key)
+            yield draft.problem(written if written in draft.source.values else path, message)
+
+
+def _has_defect(release: PackageConfig, key: str) -> bool:
+    return release.understands is not None if key == "understands" else bool(getattr(release, key))
+
+
+def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
+    """Whether a rule may raise an alarm that counts at the gates of ``batches``, for a defect that ``figures`` show."""
+    if rule.group == "rack":
+        return False
+    if any(figure not in FIGURES or figure == "process.failed_calls_ratio" for figure in rule.figures):
+        # These may show the defect in other processes of the same machine.
+        return True
+    subjects = (
+        f"{batch.role}@{machine}" if subject_of(rule.figure) == "process" else machine
+        for batch in batches
+        for machine in batch.machines
+    )
+    return any(figure in figures for figure in rule.figures) and any(selects(rule.where, name) for name in subjects)
+
+
+def _plans(draft: Draft) -> RolloutPlans | None:
+    config = draft.scenario.dayu
+    return planned(draft.scenario, config) if config is not None and _is_sound(draft) else None
+
+
+def _is_sound(draft: Draft) -> bool:
+    return draft.sound(("cluster",), ("kuafu",), *((one.name,) for one in draft.scenario.subsystems))
+
+
+def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
+    """The key that a refusal is about; the order itself where the scenario does not have that key."""
+    config, ordered = draft.scenario.dayu, ("dayu", "orders", order)
+    assert config is not None, "there are orders"
+    where, *rest = refused.key
+    path: KeyPath = (*ordered, *refused.key)
+    if where == "care":
+        path = ("dayu", *refused.key)
+    elif where == "releases":
+        versions = getattr(config.orders[order], "versions", {})
+        found = [(one.module, one.version) for one in config.releases]
+        wanted = rest[0], versions.get(rest[0], "")
+        path = ("dayu", "releases", found.index(wanted)) if wanted in found else ordered
+    return path if path in draft.source.values else ordered
+
+
+DAYU_CHECKS = (releases_are_possible, care_names_roles, rollouts_are_possible)

@@ -1,0 +1,622 @@
+"""Checks between the sections of a scenario; each is a small function over a draft.
+
+A check yields problems, and reads only sections without errors. A warning is about something that is possible but
+probably not meant.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from pathlib import Path
+
+from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.targets import check_target
+from feitian_sim.faults.traces import check_trace
+from feitian_sim.fuxi.lint import (
+    fuxi_is_possible,
+    jobs_fit_a_machine,
+    packages_are_somewhere,
+    service_workers_fit_a_machine,
+)
+from feitian_sim.hardware.inventory import matches
+from feitian_sim.kernel.metric import Metric, kind_of
+from feitian_sim.kernel.units import format_duration, rounded_size
+from feitian_sim.operations.rules import check_operation, racks_left
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.online_config import OnlineLoad
+from feitian_sim.pangu.survey.capacity import low_fill_warning
+from feitian_sim.runtime.lint import KeyPath, Problem, shortened
+from feitian_sim.scenario.expectations import parse_expectation
+from feitian_sim.scenario.lint.alarms import ALARM_CHECKS
+from feitian_sim.scenario.lint.batched_limits import chunk_count
+from feitian_sim.scenario.lint.check_section import check_is_possible
+from feitian_sim.scenario.lint.ineffective_options import (
+    builtin_rebalancer,
+    options_have_an_effect,
+    replicas_are_not_overridden,
+)
+from feitian_sim.scenario.lint.loads import check_load, missing_files
+from feitian_sim.scenario.lint.members import members_can_change
+from feitian_sim.scenario.lint.rollouts import DAYU_CHECKS, gates_can_see_defects, rollouts_have_ended
+from feitian_sim.scenario.lint.sizes import drawn_sizes_are_within_limits, sizes_are_within_limits
+from feitian_sim.scenario.lint.stalls import (
+    first_machines_hold_replicas,
+    groups_admit,
+    groups_have_room,
+    masters_leave_room,
+    readers_have_files,
+    requests_begin_in_time,
+    services_fit,
+)
+from feitian_sim.scenario.lint.times import times_are_long_enough
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
+from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
+from feitian_sim.services.ace.lint import (
+    applications_are_possible,
+    loads_have_applications,
+    releases_begin_in_time,
+    releases_get_requests,
+)
+from feitian_sim.services.ecs.lint import (
+    hosts_are_machines,
+    images_fit_on_disks,
+    instances_are_possible,
+    instances_have_quota_and_room,
+    service_instances_fit_a_host,
+)
+from feitian_sim.services.odps.lint import loads_have_projects, projects_have_groups
+from feitian_sim.services.oss.lint import initial_data_fits, objects_are_possible
+from feitian_sim.services.ots.lint import loads_fit_tables, records_have_files, workers_have_room
+from feitian_sim.services.rds.lint import databases_are_possible, loads_have_databases
+from feitian_sim.workloads.history_config import FileHistoryLoad
+
+_MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
+#: The keys that describe the parts and the kinds of machines.
+_MADE_OF: tuple[KeyPath, ...] = (("cluster", "machine"), ("cluster", "machines"), ("cluster", "machine_list"))
+
+_MACHINES_MOST = 200_000
+_DISKS_MOST = 2_000_000
+_CORES_MOST = 100_000
+_CHUNKS_MOST = 2_000_000_000
+_SAMPLES_MOST = 1_000_000
+_CLIENTS_MOST = 1_000_000
+_LOAD_KEYS = (
+    ("name", "another load is called"),
+    ("machine", "there is no machine"),
+    ("over", "there is no dataset"),
+    ("over", "over:"),
+    ("over", "no load called"),
+)
+
+Check = Callable[[Draft], Iterator[Problem]]
+
+
+def needs_are_there(draft: Draft) -> Iterator[Problem]:
+    """Each subsystem has the others that it needs."""
+    configs = draft.scenario.configured()
+    for subsystem in draft.scenario.subsystems:
+        if subsystem.name in configs:
+            for name in subsystem.needs:
+                if name not in configs and draft.sound((name,)):
+                    message = f"{subsystem.name} needs {name}: add the {name} section to the scenario"
+                    yield draft.problem((subsystem.name,), message)
+
+
+def warmup_ends(draft: Draft) -> Iterator[Problem]:
+    """The warm-up leaves something to measure."""
+    scenario = draft.scenario
+    if draft.sound(("duration",), ("warmup",)) and scenario.warmup >= scenario.duration:
+        warmup, duration = format_duration(scenario.warmup), format_duration(scenario.duration)
+        yield draft.problem(("warmup",), f"the warm-up of {warmup} leaves nothing of the duration, {duration}")
+
+
+def sampling_fits(draft: Draft) -> Iterator[Problem]:
+    """At least one sample is taken."""
+    scenario = draft.scenario
+    if draft.sound(("duration",), ("sample_every",)) and (scenario.sample_every or 0) > scenario.duration:
+        yield draft.problem(("sample_every",), f"longer than the duration, {format_duration(scenario.duration)}")
+
+
+def sampled_machines_exist(draft: Draft) -> Iterator[Problem]:
+    """Every pattern of ``cluster.sample_machines`` names a server."""
+    cluster = draft.scenario.cluster
+    if not draft.sound(("cluster",)) or not cluster.sample_machines or _is_absurd(draft):
+        return
+    servers = [(name, kind.name) for name, kind in cluster.inventory.named()]
+    for place, pattern in enumerate(cluster.sample_machines):
+        if not any(matches(pattern, *server) for server in servers):
+            kinds = [kind.name for kind in cluster.kinds if kind.name]
+            known = f"{servers[0][0]} to {servers[-1][0]}" + (f"; kinds: {shortened(kinds)}" if kinds else "")
+            yield draft.problem(("cluster", "sample_machines", place), f"no server is called {pattern!r} ({known})")
+
+
+def cluster_is_not_absurd(draft: Draft) -> Iterator[Problem]:
+    """The numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
+    told: set[str | int] = set()
+    for path, found, most in _amounts(draft):
+        # Machines and disks are too many because racks are.
+        if found > most and path[0] not in told:
+            told.add(path[0])
+            what = "chunks (bytes over pangu.chunk_size) are" if path[0] == "pangu" else "of them is"
+            yield draft.problem(path, f"{found} {what} more than the {most} that can be simulated")
+
+
+def _amounts(draft: Draft) -> Iterator[tuple[KeyPath, int, int]]:
+    scenario = draft.scenario
+    cluster, pangu = scenario.cluster, scenario.pangu
+    if draft.sound(("cluster",)):
+        yield ("cluster", "racks"), cluster.racks, _MACHINES_MOST
+        yield ("cluster", "machines_per_rack"), cluster.server_count, _MACHINES_MOST
+        yield ("cluster", "machine", "disks"), cluster.disk_count, _DISKS_MOST
+        yield ("cluster", "machine", "cores"), max(kind.machine.cores for kind in cluster.kinds), _CORES_MOST
+        yield ("cluster", "clients", "machines"), cluster.client_config.machines, _MACHINES_MOST
+    if pangu is not None and pangu.dataset is not None and draft.sound(("pangu",)):
+        yield ("pangu", "dataset", "bytes"), pangu.dataset.bytes // pangu.chunk_size, _CHUNKS_MOST
+    if draft.sound(("duration",), ("sample_every",)):
+        yield ("sample_every",), scenario.duration // scenario.sampling_ns, _SAMPLES_MOST
+    for path, load in draft.items("load"):
+        yield (*path, "clients"), getattr(load, "clients", None) or 0, _CLIENTS_MOST
+
+
+def _is_absurd(draft: Draft) -> bool:
+    return any(found > most for _, found, most in _amounts(draft))
+
+
+def replicas_fit(draft: Draft) -> Iterator[Problem]:
+    """There are machines with disks, and where the placement wants them racks of these, for all replicas of a chunk."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
+        return
+    path = ("pangu", "redundancy" if pangu.redundancy and pangu.code is None else "replicas")
+    machines, racks = cluster.inventory.with_disks
+    disks = " with disks" if machines < cluster.server_count else ""
+    code = pangu.code if draft.sound(("pangu", "redundancy")) else None
+    apart = draft.sound(("pangu", "placement")) and wants_racks(pangu.placement)
+    if code is not None and code.width > (racks if apart else machines):
+        pieces = f"{code.name} has {code.width} pieces ({code.data_count} + {code.width - code.data_count})"
+        message = (
+            f"{pieces}, which need as many machines; the cluster has {machines}{disks} (add some, or narrow the code)"
+            if code.width > machines
+            else f"{pieces}, which need as many racks; the cluster has {racks}{disks} (more cluster.racks, a narrower "
+            "code, or placement: random, which lets pieces share a rack)"
+        )
+        yield draft.problem(("pangu", "redundancy"), message)
+    elif pangu.replicas > machines:
+        yield draft.problem(path, f"{pangu.replicas} replicas need as many machines; the cluster has {machines}{disks}")
+    elif apart and pangu.replicas > racks:
+        yield draft.problem(
+            path,
+            f"{pangu.replicas} replicas on different racks need as many racks; the cluster has {racks}{disks} "
+            "(more cluster.racks, fewer pangu.replicas, or placement: random)",
+        )
+
+
+def added_kind_exists(draft: Draft) -> Iterator[Problem]:
+    """The kind of machine of which ``pangu.survey`` adds racks is there, and has disks."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    asked = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
+    if asked is None or not draft.sound(("pangu", "survey"), ("cluster",)):
+        return
+    kinds = [kind.name for kind in cluster.kinds if kind.name and kind.machine.disk_count]
+    if asked not in kinds:
+        known = f"those with disks are {shortened(kinds)}" if kinds else "cluster.machines has none with disks"
+        yield draft.problem(("pangu", "survey", "kind_added"), f"there is no kind of machine {asked!r}: {known}")
+
+
+def surveyed_disks_are_filled(draft: Draft) -> Iterator[Problem]:
+    """The risks that ``pangu.survey`` reports are not those of a nearly empty cluster. A validation sets its own size."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if pangu is None or pangu.survey is None or draft.scenario.validation is not None:
+        return
+    if not draft.sound(("pangu",), ("cluster",)):
+        return
+    if warning := low_fill_warning(pangu, cluster, "loss probabilities, copysets, imbalance and repair times"):
+        yield draft.problem(("pangu", "survey"), warning)
+
+
+def dataset_fits(draft: Draft) -> Iterator[Problem]:
+    """The preloaded dataset with all its replicas fits on the disks."""
+    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    if (
+        pangu is None
+        or pangu.dataset is None
+        or not draft.sound(("pangu", "dataset"), ("pangu", "replicas"), ("cluster",))
+    ):
+        return
+    scheme = pangu.scheme
+    needed, there = pangu.dataset.bytes * scheme.width // scheme.data_count, cluster.capacity_bytes
+    kept_as = f"stripes of {scheme.name}" if scheme.is_code else f"{scheme.width} replicas"
+    if needed > there:
+        yield draft.problem(
+            ("pangu", "dataset", "bytes"),
+            f"the dataset is larger than the cluster: {rounded_size(pangu.dataset.bytes)} in "
+            f"{kept_as} need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
+        )
+
+
+def new_masters_have_no_dataset(draft: Draft) -> Iterator[Problem]:
+    """Where Pangu is yet to be installed, it has no files."""
+    pangu = draft.scenario.pangu
+    if pangu is None or pangu.dataset is None or not draft.sound(("pangu",), ("cluster",)) or _is_absurd(draft):
+        return
+    bare = dict.fromkeys(bare_machines(draft.scenario))
+    if all(name in bare for name in roles(draft.scenario)[MASTER_ROLE]):
+        message = "Pangu is yet to be installed, so it has no files: leave `dataset` out, and write them by a load"
+        yield draft.problem(("pangu", "dataset", "bytes"), message)
+
+
+def loads_make_sense(draft: Draft) -> Iterator[Problem]:
+    """Every load has a unique name, and the subsystems and files that it uses exist."""
+    if not draft.sound(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
+        return
+    scenario = draft.scenario
+    has_dataset = scenario.pangu is not None and scenario.pangu.dataset is not None
+    for position, (path, _) in enumerate(draft.items("load")):
+        for message in check_load(
+            position,
+            scenario.load,
+            scenario.cluster,
+            scenario.configured(),
+            has_dataset=has_dataset,
+            more_kinds=scenario.more_kinds,
+        ):
+            about = next((key for key, start in _LOAD_KEYS if message.startswith(start)), None)
+            yield draft.problem((*path, about) if about else path, message)
+
+
+def fault_names_are_unique(draft: Draft) -> Iterator[Problem]:
+    """Names of faults are identities in facts and draws."""
+    seen: dict[str, KeyPath] = {}
+    for path, fault in draft.items("faults"):
+        if fault.name is not None and fault.name in seen:
+            first = draft.source.value(seen[fault.name])
+            yield draft.problem((*path, "name"), f"another fault is called {fault.name!r}, at {first}")
+        elif fault.name is not None:
+            seen[fault.name] = (*path, "name")
+
+
+def targets_exist(draft: Draft) -> Iterator[Problem]:
+    """Every fault has a target that exists."""
+    cluster = draft.scenario.cluster
+    if not draft.sound(*_MACHINES) or _is_absurd(draft):
+        return
+    known = roles(draft.scenario)
+    for path, fault in draft.items("faults"):
+        for message in check_target(fault, cluster, known) if draft.sound(*_target_depends_on(fault)) else ():
+            yield draft.problem(_target_path(draft, path, message), message)
+
+
+def _target_depends_on(fault: Fault) -> tuple[KeyPath, ...]:
+    """The sections that say whether the fault's target exists, beside the numbers of racks and machines."""
+    target = getattr(fault, "target", None)
+    if getattr(fault, "among", None) or getattr(target, "role", None) or getattr(target, "leader", None):
+        return *_MADE_OF, ("pangu",)
+    return _MADE_OF if fault.unit == "disk" or getattr(target, "machine_kind", None) else ()
+
+
+def operations_make_sense(draft: Draft) -> Iterator[Problem]:
+    """Every operation is about machines that hold chunks and can be taken out or put in."""
+    scenario = draft.scenario
+    if not draft.sound(*_MACHINES, *_MADE_OF, ("pangu",)) or _is_absurd(draft):
+        return
+    for path, operation in draft.items("operations"):
+        if scenario.pangu is None:
+            yield draft.problem(path, "there is no file system whose machines could be added or drained: add pangu:")
+            continue
+        for message in check_operation(operation, scenario.cluster, roles(scenario), MASTER_ROLE):
+            yield draft.problem(_target_path(draft, path, message), message)
+
+
+def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
+    """The most servers that a chunk or a stripe lies on, and the word for what each of them holds."""
+    code = pangu.code
+    return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
+
+
+def drains_can_end(draft: Draft) -> Iterator[Problem]:
+    """Warning: where too few machines or racks are left, a drain waits for ever."""
+    scenario, pangu = draft.scenario, draft.scenario.pangu
+    if pangu is None or not draft.sound(*_MACHINES, ("pangu",), ("operations",)) or _is_absurd(draft):
+        return
+    operations = [operation for _, operation in draft.items("operations")]
+    machines, racks = racks_left(operations, scenario.cluster, roles(scenario))
+    needs_racks = wants_racks(pangu.placement)
+    width, pieces = _widest_group(pangu)
+    if operations and (machines < width or (needs_racks and racks < width)):
+        found, what = (racks, "racks") if machines >= width else (machines, "machines")
+        message = f"drains leave {found} {what}, too few for {width} {pieces}: they cannot end"
+        yield draft.problem(("operations",), message)
+
+
+def expectations_parse(draft: Draft) -> Iterator[Problem]:
+    """Every expectation names a metric of the scenario's parts, and a value in its unit."""
+    for path, text in draft.items("expect"):
+        try:
+            metric = parse_expectation(text, library(draft.scenario.subsystems)).metric
+        except ValueError as error:
+            yield draft.problem(path, str(error))
+        else:
+            yield from (draft.problem(path, message) for message in _unmeasurable(draft, metric))
+
+
+def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
+    """Every entry of ``show`` names a metric of the scenario's parts."""
+    for path, name in draft.items("show"):
+        try:
+            metric, statistic = library(draft.scenario.subsystems).split(name)
+        except ValueError as error:
+            yield draft.problem(path, str(error))
+            continue
+        if statistic is not None and not metric.statistics:
+            yield draft.problem(path, f"{metric.id} is a single value; leave .{statistic} out")
+        else:
+            yield from (draft.problem(path, message) for message in _unmeasurable(draft, name))
+
+
+def renamed_metrics(draft: Draft) -> Iterator[Problem]:
+    """A metric is named by its former id."""
+    metrics = library(draft.scenario.subsystems)
+    for path, text in (*draft.items("expect"), *draft.items("show")):
+        for metric in metrics:
+            if metric.renamed_from and text.lstrip().startswith(metric.renamed_from):
+                message = f"{metric.renamed_from} is now {metric.id}, which says what it measures"
+                yield draft.problem(path, f"{message}: see `feitian explain {metric.id}`")
+
+
+def _unmeasurable(draft: Draft, name: str) -> Iterator[str]:
+    """The reasons why no run of the scenario can have a value of this name."""
+    scenario = draft.scenario
+    metric = library(scenario.subsystems).split(name)[0]
+    for absent in (subsystem for subsystem in scenario.subsystems if subsystem not in scenario.measured):
+        if any(metric.id == declared.id for declared in absent.metrics):
+            yield f"nothing can be measured: the scenario has no {absent.name}; write `{absent.name}: {{}}`"
+    if missing := _lacking(draft, metric):
+        message = f"nothing can be measured: the scenario has no {' and no '.join(missing)}"
+        yield f"{message}; `feitian explain {missing[0]}` says what to write"
+    if problem := _kind_problem(draft, name):
+        yield problem
+
+
+def _kind_problem(draft: Draft, metric: str) -> str:
+    """The problem of a metric for a kind of machines or faults that the scenario does not have; empty for none."""
+    kind, scenario = kind_of(metric), draft.scenario
+    kinds = library(scenario.subsystems).split(metric)[0].kinds
+    if not kind or kinds is None:
+        return ""
+    if kinds.what == "machine":
+        section, key, names = "cluster", "cluster.machines", [one.name for one in scenario.cluster.kinds if one.name]
+    elif kinds.what == "module":
+        section, key, names = "dayu", "the scenario", [*scenario.configured(), "kuafu"]
+    else:
+        found = [str(getattr(fault, "kind", type(fault).__name__)) for fault in scenario.faults]
+        # No false alarm of a rule can be expected also where its kind of fault does not happen.
+        watch = scenario.configured().get("shennong") if draft.sound(("shennong",)) else None
+        found += [kind for rule in watch.rules for kind in rule.means] if watch is not None else []
+        section, key, names = "faults", "faults", list(dict.fromkeys(found))
+    if kind in names or not draft.sound((section,)):
+        return ""
+    named = f"allowed: {shortened(names)}" if names else f"{key} names none"
+    return f"there is no kind of {kinds.what} {kind!r} ({named})"
+
+
+def _lacking(draft: Draft, metric: Metric) -> list[str]:
+    """The keys that the metric needs and the scenario does not have, though it has their subsystem."""
+    configs = draft.scenario.configured()
+    found = []
+    for needed in metric.needs:
+        part, key = needed.split(".")
+        if part in configs and getattr(configs[part], key) is None and draft.sound((part, key)):
+            found.append(needed)
+    return found
+
+
+def published_metrics_exist(draft: Draft) -> Iterator[Problem]:
+    """Every published number names a metric."""
+    validation = draft.scenario.validation
+    if validation is None or not draft.sound(("validation",)):
+        return
+    for index, published in enumerate(validation.quantities):
+        try:
+            if published.metric is not None:
+                library(draft.scenario.subsystems).split(published.metric)
+        except ValueError as error:
+            yield draft.problem(("validation", "quantities", index, "metric"), str(error))
+
+
+def faults_start_in_time(draft: Draft) -> Iterator[Problem]:
+    """Warning: a fault or an operation after the end never happens."""
+    duration = draft.scenario.duration
+    if not draft.sound(("duration",)):
+        return
+    for path, fault in (*draft.items("faults"), *draft.items("operations")):
+        for key in ("at", "start"):
+            found = getattr(fault, key, None)
+            if found is not None and found >= duration:
+                message = f"at {format_duration(found)} the simulation is over: it lasts {format_duration(duration)}"
+                yield draft.problem((*path, key), message)
+
+
+def classes_have_an_effect(draft: Draft) -> Iterator[Problem]:
+    """Classes of traffic are simulated only where disks and cards are shared by them."""
+    for path, load in draft.items("load"):
+        if getattr(load, "traffic_class", "normal") != "normal" and draft.scenario.cluster.sharing is None:
+            message = "a class has no effect when cluster.sharing is null: leave `sharing` out"
+            yield draft.problem((*path, "class"), message)
+
+
+def recorded_files_fit_a_chunk(draft: Draft) -> Iterator[Problem]:
+    """A recorded read is one moment, and only a read of one chunk is."""
+    pangu = draft.scenario.pangu
+    if pangu is None or not draft.sound(("pangu",)):
+        return
+    for path, load in draft.items("load"):
+        if isinstance(load, FileHistoryLoad) and load.ratios.write and load.file_size > pangu.chunk_size:
+            message = f"a recorded file is at most a chunk, which is {rounded_size(pangu.chunk_size)} (pangu.chunk_size)"
+            yield draft.problem((*path, "file_size"), message)
+
+
+def blocks_divide_chunks(draft: Draft) -> Iterator[Problem]:
+    """A block of a random access file lies in one chunk."""
+    pangu = draft.scenario.pangu
+    if pangu is None or not draft.sound(("pangu",)):
+        return
+    for path, load in draft.items("load"):
+        if isinstance(load, OnlineLoad | BlockHistoryLoad) and pangu.chunk_size % load.block_size:
+            message = f"blocks must divide a chunk, which has {pangu.chunk_size} bytes (pangu.chunk_size): write 4KiB"
+            yield draft.problem((*path, "block_size"), message)
+
+
+def loads_start_in_time(draft: Draft) -> Iterator[Problem]:
+    """Warning: a load that begins after the end asks for nothing."""
+    duration = draft.scenario.duration
+    for path, load in draft.items("load"):
+        if draft.sound(("duration",)) and load.start >= duration:
+            message = f"the simulation is over by then: it lasts {format_duration(duration)}"
+            yield draft.problem((*path, "start"), message)
+
+
+def ramps_end_in_time(draft: Draft) -> Iterator[Problem]:
+    """Warning: clients that would begin after the end of the load never do."""
+    duration = draft.scenario.duration
+    for path, load in draft.items("load"):
+        ramp = getattr(load, "ramp", 0)
+        ends = min(duration, getattr(load, "stop", None) or duration)
+        if ramp and draft.sound(("duration",)) and load.start + ramp > ends > load.start:
+            share = (ends - load.start) / ramp
+            message = f"the load ends at {format_duration(ends)}, when {share:.0%} of its clients have begun"
+            yield draft.problem((*path, "ramp"), message)
+
+
+def racks_are_to_spare(draft: Draft) -> Iterator[Problem]:
+    """Warning: after the loss of a rack the rule of placement cannot be kept any more."""
+    pangu, racks = draft.scenario.pangu, draft.scenario.cluster.racks
+    if pangu is None or pangu.placement == "random" or _widest_group(pangu)[0] == 1:
+        return
+    if not draft.sound(("cluster", "racks"), ("pangu", "replicas"), ("pangu", "placement")):
+        return
+    width, pieces = _widest_group(pangu)
+    if racks == width:
+        yield draft.problem(
+            ("cluster", "racks"),
+            f"no spare failure domain: {racks} racks for {racks} {pieces}; after the loss of one no chunk can have "
+            "its copies on different racks; a rack more gives it back",
+        )
+    elif racks < width:
+        yield draft.problem(
+            ("cluster", "racks"),
+            f"fewer racks ({racks}) than {pieces} ({width}): no placement can keep copies on different racks",
+        )
+
+
+def files_are_there(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+    """Warning: a trace that is missing here (it may be there where the scenario is run)."""
+    for path, load in draft.items("load"):
+        for message in missing_files(load, base_dir, data_dirs):
+            yield draft.problem((*path, "file") if hasattr(load, "file") else path, message)
+    for path, fault in draft.items("faults"):
+        trace = getattr(fault, "trace", None)
+        key = (*path, "trace", "file") if (*path, "trace", "file") in draft.source.values else (*path, "trace")
+        for message in check_trace(trace, base_dir, data_dirs) if trace is not None else ():
+            yield draft.problem(key, message)
+
+
+def move_slots_can_be_filled(draft: Draft) -> Iterator[Problem]:
+    """Warning: a server holds fewer chunks than it has slots for moves, whose shares of the bandwidth stay unused."""
+    pangu = draft.scenario.pangu
+    if pangu is None or pangu.dataset is None:
+        return
+    held = chunk_count(pangu) * pangu.scheme.width / pangu.scheme.data_count / draft.scenario.cluster.server_count
+    for key, limits in (("drain", pangu.drain), ("rebalance", builtin_rebalancer(pangu))):
+        if limits is not None and limits.per_server > max(held, type(limits).model_fields["per_server"].default):
+            yield draft.problem(
+                ("pangu", key, "per_server"),
+                f"each move gets 1/{limits.per_server} of pangu.{key}.bandwidth, and a server holds only about "
+                f"{held:.0f} chunks, so part of the bandwidth stays unused: lower pangu.{key}.per_server",
+            )
+
+
+CHECKS: tuple[Check, ...] = (
+    needs_are_there,
+    warmup_ends,
+    sampling_fits,
+    sampled_machines_exist,
+    cluster_is_not_absurd,
+    policies_are_known,
+    replicas_fit,
+    added_kind_exists,
+    dataset_fits,
+    new_masters_have_no_dataset,
+    loads_make_sense,
+    classes_have_an_effect,
+    recorded_files_fit_a_chunk,
+    blocks_divide_chunks,
+    sizes_are_within_limits,
+    times_are_long_enough,
+    fault_names_are_unique,
+    targets_exist,
+    operations_make_sense,
+    members_can_change,
+    fuxi_is_possible,
+    jobs_fit_a_machine,
+    service_workers_fit_a_machine,
+    packages_are_somewhere,
+    records_have_files,
+    loads_fit_tables,
+    objects_are_possible,
+    workers_have_room,
+    hosts_are_machines,
+    images_fit_on_disks,
+    instances_are_possible,
+    service_instances_fit_a_host,
+    initial_data_fits,
+    databases_are_possible,
+    loads_have_databases,
+    applications_are_possible,
+    loads_have_applications,
+    projects_have_groups,
+    loads_have_projects,
+    groups_admit,
+    *ALARM_CHECKS,
+    *DAYU_CHECKS,
+    check_is_possible,
+    expectations_parse,
+    shown_metrics_exist,
+    published_metrics_exist,
+)
+WARNINGS: tuple[Check, ...] = (
+    renamed_metrics,
+    faults_start_in_time,
+    loads_start_in_time,
+    ramps_end_in_time,
+    racks_are_to_spare,
+    surveyed_disks_are_filled,
+    drains_can_end,
+    masters_leave_room,
+    groups_have_room,
+    services_fit,
+    instances_have_quota_and_room,
+    drawn_sizes_are_within_limits,
+    requests_begin_in_time,
+    readers_have_files,
+    first_machines_hold_replicas,
+    rollouts_have_ended,
+    gates_can_see_defects,
+    releases_begin_in_time,
+    releases_get_requests,
+    options_have_an_effect,
+    replicas_are_not_overridden,
+    move_slots_can_be_filled,
+)
+
+
+def _target_path(draft: Draft, path: KeyPath, message: str) -> KeyPath:
+    """The key of the target that the message is about."""
+    target = (*path, "target")
+    for key in ("role", "leader", "rack", "power_domain", "machine", "disk", "switch", "link", "value"):
+        about = message.startswith((f"there is no {key.replace('_', ' ')} ", f"target.{key} "))
+        if about and (*target, key) in draft.source.values:
+            return (*target, key)
+    return target

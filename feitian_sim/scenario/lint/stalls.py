@@ -1,0 +1,249 @@
+"""Checks of loads, jobs and services that would be refused, wait for ever, or never do anything."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any, NamedTuple
+
+from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.job.description import JobDescription
+from feitian_sim.fuxi.lint import amounts_of_shape, offers, service_workers
+from feitian_sim.fuxi.resources import Vector, fits
+from feitian_sim.fuxi.scheduler.quota import DEFAULT, QuotaGroupConfig
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.operations.rules import machines_at_first
+from feitian_sim.runtime.lint import KeyPath, Problem, shortened
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.policy_choice import wants_racks
+from feitian_sim.scenario.roles import roles
+
+
+def _fuxi(draft: Draft) -> FuxiConfig | None:
+    """Fuxi's configuration with the resources of this cluster."""
+    fuxi = draft.scenario.fuxi
+    return fuxi.in_cluster(draft.scenario.cluster) if fuxi is not None and draft.sound(("cluster",)) else fuxi
+
+
+def _workers(draft: Draft, job: Any) -> list[Vector]:
+    """The resources that the workers of a job's tasks need, as far as the scenario gives them."""
+    amounts = [task.resources.amounts() for task in job.tasks.values()] if isinstance(job, JobDescription) else []
+    if shape := amounts_of_shape(job):
+        amounts = [shape]
+    fuxi = _fuxi(draft)
+    assert fuxi is not None, "jobs are looked at where there is Fuxi"
+    known = fuxi.resources.dimensions.names
+    return [fuxi.resources.dimensions.vector(one) for one in amounts if all(name in known for name in one)]
+
+
+def _is_sound(draft: Draft) -> bool:
+    return draft.scenario.fuxi is not None and draft.sound(("fuxi",), ("cluster",), ("cluster", "machine"), ("load",))
+
+
+def masters_leave_room(draft: Draft) -> Iterator[Problem]:
+    """Warning: the masters of the jobs that run at once can fill all machines, so that no worker ever starts."""
+    fuxi, cluster = _fuxi(draft), draft.scenario.cluster
+    if fuxi is None or not _is_sound(draft):
+        return
+    offered, master = offers(fuxi, cluster), fuxi.master_unit
+    jobs = 0
+    for path, load in draft.items("load"):
+        if load.kind != "fuxi-jobs" or (clients := load.client_count(cluster.server_count)) is None:
+            continue
+        jobs += min(clients, load.limit or clients)
+        workers = [_workers(draft, choice.job) for choice in load.jobs]
+        if not all(workers):
+            continue
+        enough = max(_masters_that_block(offered, master, worker) for found in workers for worker in found)
+        if enough and jobs >= enough:
+            message = (
+                f"{jobs} jobs at once have as many masters, and {enough} can fill all machines so "
+                "that no worker ever starts: fewer clients, a smaller fuxi.application_master, or more machines"
+            )
+            yield draft.problem((*path, "clients"), message)
+
+
+def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, worker: Vector) -> int:
+    """The number of masters that leave no room for a worker on any machine; 0 when there is always room somewhere."""
+    total = 0
+    for there, count in offered:
+        if fits(worker, there):
+            each = _masters_on_one(there, master, worker)
+            if not each:
+                return 0
+            total += each * count
+    return total
+
+
+def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
+    """The number of masters that leave no room for a worker on a machine; 0 if it cannot hold so many."""
+    free, count = there, 0
+    while fits(master, free):
+        free = tuple(left - needed for left, needed in zip(free, master, strict=True))
+        count += 1
+        if not fits(worker, free):
+            return count
+    return 0
+
+
+def groups_admit(draft: Draft) -> Iterator[Problem]:
+    """A quota group admits each application.
+
+    An application that is refused never fails. So an expectation that none fails would hold without it.
+    """
+    fuxi = draft.scenario.fuxi
+    if fuxi is None or not _is_sound(draft):
+        return
+    groups = {group.name: group for group in fuxi.schedule.groups or (QuotaGroupConfig(name=DEFAULT),)}
+    for where, one, _ in _applications(draft):
+        name = _group_of(one, groups)
+        if not name:
+            message = f"no quota group admits user {one.user!r}: see fuxi.schedule.groups"
+        elif name not in groups:
+            message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
+        elif not _admits(groups[name], one.user):
+            message = f"user {one.user!r} is not among the users of quota group {name!r}"
+        else:
+            continue
+        yield draft.problem(where, f"would be refused: {message}")
+
+
+def groups_have_room(draft: Draft) -> Iterator[Problem]:
+    """Warning: a quota group may never have as much as a worker needs."""
+    fuxi, cluster = _fuxi(draft), draft.scenario.cluster
+    if fuxi is None or not fuxi.schedule.groups or not _is_sound(draft):
+        return
+    groups = {group.name: group for group in fuxi.schedule.groups}
+    total = _together(offers(fuxi, cluster))
+    for where, one, workers in _applications(draft):
+        name = _group_of(one, groups)
+        most = tuple(int(amount * groups[name].maximum) for amount in total)
+        if not all(fits(vector, most) for vector in (fuxi.master_unit, *workers)):
+            share = f"{groups[name].maximum:.3g} of the cluster"
+            yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
+
+
+def _group_of(one: Any, groups: Mapping[str, QuotaGroupConfig]) -> str:
+    """The quota group of an application: its own, or the first that admits its user; empty if none does."""
+    return one.group or next((name for name, group in groups.items() if _admits(group, one.user)), "")
+
+
+def _together(offered: Sequence[tuple[Vector, int]]) -> list[int]:
+    """The resources of all machines together."""
+    return [
+        sum(column) for column in zip(*([amount * count for amount in there] for there, count in offered), strict=True)
+    ]
+
+
+def _admits(group: QuotaGroupConfig, user: str) -> bool:
+    return not group.users or user in group.users
+
+
+class _Submitter(NamedTuple):
+    """A service as an application of Fuxi: it submits under its own name."""
+
+    user: str
+    group: str = ""
+
+
+def _applications(draft: Draft) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Each application of the loads and of the services, in the form of :func:`_asking`."""
+    for path, load in draft.items("load"):
+        yield from _asking(draft, path, load)
+    fuxi, odps = _fuxi(draft), draft.scenario.odps
+    assert fuxi is not None, "applications are checked where there is Fuxi"
+    dimensions, groups = fuxi.resources.dimensions, [group.name for group in fuxi.schedule.groups]
+    for path, service, amounts in service_workers(draft):
+        workers = [dimensions.vector(amounts)] if all(name in dimensions.names for name in amounts) else []
+        if service != "odps" or odps is None:
+            yield path[:1], _Submitter(service), workers
+            continue
+        used = [load.project for _, load in draft.items("load") if load.kind == "odps-queries"]
+        for name, project in odps.projects.items():
+            # projects_have_groups reports a group that does not exist.
+            if name in used and (not project.group or project.group in groups):
+                yield ("odps", "projects", name, "group"), _Submitter(service, project.group or ""), workers
+
+
+def _asking(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any, list[Vector]]]:
+    """Each application of a load: its key path, the model with its user and group, and the resources of its workers."""
+    if load.kind == "fuxi-trace":
+        yield path, load, []
+    elif load.kind == "fuxi-service":
+        yield (*path, "service"), load.service, []
+    elif load.kind == "fuxi-jobs":
+        for number, choice in enumerate(load.jobs):
+            if hasattr(choice.job, "group"):
+                yield (*path, "jobs", number), choice.job, _workers(draft, choice.job)
+
+
+def services_fit(draft: Draft) -> Iterator[Problem]:
+    """Warning: a service's workers do not all fit on the machines, even when nothing else runs."""
+    fuxi, cluster = _fuxi(draft), draft.scenario.cluster
+    if fuxi is None or not _is_sound(draft):
+        return
+    offered, dimensions = offers(fuxi, cluster), fuxi.resources.dimensions
+    total = _together(offered)
+    for path, load in draft.items("load"):
+        wanted = list(fuxi.master_unit)
+        for name, role in getattr(getattr(load, "service", None), "roles", {}).items():
+            amounts: Mapping[str, int] = role.resources.amounts()
+            if any(resource not in dimensions.names for resource in amounts):
+                continue
+            vector = dimensions.vector(amounts)
+            if not any(fits(vector, there) for there, _ in offered):
+                # That is refused.
+                continue
+            wanted = [sum_ + needed * role.instances for sum_, needed in zip(wanted, vector, strict=True)]
+            room = sum(
+                count * min(most // needed for most, needed in zip(there, vector, strict=True) if needed)
+                for there, count in offered
+            )
+            short = [name for name, sum_, most in zip(dimensions.names, wanted, total, strict=True) if sum_ > most]
+            if room < role.instances or short:
+                why = f"{cluster.server_count} machines have room for {room} of them"
+                if room >= role.instances:
+                    why = f"with the service's master and the roles before it there is not enough {short[0]}"
+                message = f"not all {role.instances} workers can ever run: {why}"
+                yield draft.problem((*path, "service", "roles", name, "instances"), message)
+
+
+def requests_begin_in_time(draft: Draft) -> Iterator[Problem]:
+    """Warning: a service whose ``warm`` time is longer than the run never gets a request."""
+    duration = draft.scenario.duration
+    for path, load in draft.items("load"):
+        warm = getattr(load, "warm", 0)
+        if draft.sound(("duration",)) and load.start < duration <= load.start + warm:
+            message = f"requests begin so long after start, when the run of {format_duration(duration)} is over"
+            yield draft.problem((*path, "warm"), message)
+
+
+def readers_have_files(draft: Draft) -> Iterator[Problem]:
+    """Warning: a load reads the files of another one, and ends before that one begins to write."""
+    duration, loads = draft.scenario.duration, draft.items("load")
+    if not draft.sound(("duration",), ("load",)):
+        return
+    writers = dict(zip(load_names([load for _, load in loads]), (load for _, load in loads), strict=True))
+    for path, load in loads:
+        writer = writers.get(str(getattr(load, "over", "")))
+        ends = min(duration, getattr(load, "stop", None) or duration)
+        if writer is not None and writer is not load and load.start < ends <= writer.start:
+            begins, over = format_duration(writer.start), format_duration(ends)
+            message = (
+                f"there will be nothing to read: {load.over} begins to write at {begins}, and this load ends at {over}"
+            )
+            yield draft.problem((*path, "over"), message)
+
+
+def first_machines_hold_replicas(draft: Draft) -> Iterator[Problem]:
+    """Warning: until machines are added, there are too few for a chunk's replicas, and nothing can be written."""
+    scenario, pangu = draft.scenario, draft.scenario.pangu
+    if pangu is None or not draft.sound(("cluster",), ("pangu",), ("operations",)):
+        return
+    machines, racks = machines_at_first(scenario.operations, scenario.cluster, roles(scenario))
+    if not scenario.operations or scenario.cluster.server_count < pangu.replicas:
+        return
+    if machines < pangu.replicas or (wants_racks(pangu.placement) and racks < pangu.replicas):
+        found, what = (machines, "machines") if machines < pangu.replicas else (racks, "racks")
+        message = f"until some are added there are {found} {what} for {pangu.replicas} replicas: nothing can be written"
+        yield draft.problem(("operations",), message)

@@ -1,0 +1,80 @@
+"""Checks of times that are too short: periods whose fractions round to zero, and timeouts that no call can meet.
+
+Both walk the values of the scenario, so they cover a new key without being changed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from pydantic import BaseModel, PlainSerializer
+from pydantic.fields import FieldInfo
+
+from feitian_sim.kernel.units import MICROSECOND, format_duration
+from feitian_sim.runtime.lint import KeyPath, Problem
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.source.schema_walk import annotation_of, branches
+
+#: The shortest period. Models wait for fractions of a period (a third of a session, a random share of a backoff), which
+#: must not round to 0 ns. Source: own assumption, shorter than any message takes by default.
+MIN_PERIOD_NS = MICROSECOND
+#: Positive durations that are amounts; no timer is derived from them.
+AMOUNTS = ("least_deviation", "shortest", "delay", "offset", "by")
+#: Keys within which a call must be answered; so must it within every ``*_deadline``.
+_TIMEOUTS = ("deadline", "timeout", "election_timeout", "call", "session", "lease", "patience")
+
+
+def is_positive_duration(field: FieldInfo) -> bool:
+    """Whether a field is a duration that must be above zero."""
+    serializers = [
+        item.func
+        for branch in branches(annotation_of(field))
+        for item in branch.metadata
+        if isinstance(item, PlainSerializer)
+    ]
+    return format_duration in serializers and any(getattr(item, "gt", None) == 0 for item in field.metadata)
+
+
+def times_are_long_enough(draft: Draft) -> Iterator[Problem]:
+    """No period is so short that simulated time could stand still, and no timeout is shorter than a round trip."""
+    scenario = draft.scenario
+    has_messages = draft.sound(("cluster",), ("kuafu",), ("pangu", "model")) and not scenario.is_batched
+    round_trip_ns = _round_trip_ns(draft) if has_messages else 0
+    sections = {"cluster": scenario.cluster, "kuafu": scenario.kuafu, "zhongkui": scenario.zhongkui}
+    parts: list[tuple[KeyPath, Any]] = [((name,), part) for name, part in (sections | scenario.configured()).items()]
+    for root, part in (*parts, *draft.items("load"), *draft.items("faults")):
+        for path, value_ns in _positive_durations(root, part, max(MIN_PERIOD_NS, round_trip_ns)):
+            key, found = str(path[-1]), format_duration(value_ns)
+            if value_ns < round_trip_ns and (key in _TIMEOUTS or key.endswith("_deadline")):
+                yield draft.problem(
+                    path,
+                    f"no call is answered within {found}: a round trip takes at least {format_duration(round_trip_ns)} "
+                    "(cluster.network.latency, kuafu.cpu_per_message); make it longer",
+                )
+            elif value_ns < MIN_PERIOD_NS and key not in AMOUNTS:
+                message = f"{found} is so short that simulated time could stand still"
+                yield draft.problem(path, f"{message}: write {format_duration(MIN_PERIOD_NS)} or more")
+
+
+def _round_trip_ns(draft: Draft) -> int:
+    """A lower bound of a call between two machines, or within the machine of a cluster that has only one."""
+    cluster = draft.scenario.cluster
+    latency = cluster.network.latency
+    one_way_ns = min(latency.local, 2 * latency.nic) if cluster.server_count == 1 else 2 * latency.nic
+    return 2 * (one_way_ns + draft.scenario.kuafu.cpu_per_message)
+
+
+def _positive_durations(path: KeyPath, value: object, below_ns: int) -> Iterator[tuple[KeyPath, int]]:
+    """The durations in ``value`` that must be above zero and are less than ``below_ns``."""
+    if isinstance(value, BaseModel):
+        for name, field in type(value).model_fields.items():
+            found, key = getattr(value, name), (*path, field.alias or name)
+            if not isinstance(found, int):
+                yield from _positive_durations(key, found, below_ns)
+            elif 0 < found < below_ns and is_positive_duration(field):
+                yield key, found
+    elif isinstance(value, Mapping | tuple):
+        for part, item in value.items() if isinstance(value, Mapping) else enumerate(value):
+            if isinstance(item, BaseModel):
+                yield from _positive_durations((*path, part), item, below_ns)

@@ -1,0 +1,63 @@
+"""Metrics of the loads themselves. What their operations took is measured by the part that serves them."""
+
+from __future__ import annotations
+
+from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
+from feitian_sim.kernel.metric import Measured, Metric, Tables, count
+from feitian_sim.services.ecs.loads.packing_metrics import PACKING_METRICS
+from feitian_sim.services.ots.loads.metrics import YCSB_METRICS
+from feitian_sim.workloads.service_metrics import SERVICE_METRICS
+
+_REQUEST = "hardware.request"
+
+
+def _waits(tables: Tables) -> Measured:
+    return tables.durations(tables.settled(_REQUEST).get("waited_s"), _REQUEST, "wait")
+
+
+def _responses(tables: Tables) -> Measured:
+    requests = tables.settled(_REQUEST)
+    return tables.durations(requests["waited_s"] + requests["service_s"] if requests else None, _REQUEST)
+
+
+METRICS: tuple[Metric, ...] = (
+    Metric(
+        "workloads.dropped_count",
+        "",
+        "Number of workloads.dropped facts: arrivals of open loads that were not begun.",
+        count("workloads.dropped"),
+        label="arrivals dropped by loads",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "workloads.request_wait_s",
+        "s",
+        "Time that each request of a requests load waited for a core (waited_s of hardware.request), after the warm-up. "
+        "A request that still waits at the end of the run counts with the time since it arrived; so does one that was "
+        "lost when its machine crashed, since it will never be served. Requests on a core at the end are left out.",
+        _waits,
+        label="request queueing time",
+        category="duration",
+        better="lower",
+        headline=("mean",),
+        statistics=True,
+    ),
+    Metric(
+        "workloads.request_response_s",
+        "s",
+        "Time from arrival to departure of each request of a requests load (hardware.request: waited_s + service_s), "
+        "after the warm-up. A request that had not left at the end of the run counts with the time since it arrived.",
+        _responses,
+        label="request response time",
+        category="duration",
+        better="lower",
+        headline=("mean",),
+        statistics=True,
+    ),
+    *SERVICE_METRICS,
+    *FUXI_LOAD_METRICS,
+    *YCSB_METRICS,
+    *PACKING_METRICS,
+)

@@ -1,0 +1,251 @@
+"""From a loaded scenario to the batched model of Pangu (:mod:`feitian_sim.pangu.batched`): one run, or many.
+
+The hardware, the faults and the operations are wired as in :mod:`.wiring`, so that both models meet the same failures.
+"""
+
+from __future__ import annotations
+
+import gc
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
+
+import numpy as np
+
+from feitian_sim.faults import wiring as faults
+from feitian_sim.faults.fault import Fault
+from feitian_sim.faults.traces import read_trace
+from feitian_sim.hardware import Daemon, DataCenter
+from feitian_sim.kernel import SECOND, ScenarioError, Simulation, no_collection
+from feitian_sim.operations import wiring as operations
+from feitian_sim.pangu.batched import arrays, loops
+from feitian_sim.pangu.batched.arrays import Column, Ints
+from feitian_sim.pangu.batched.cell import CHUNK_SERVER_ROLE, BatchedCell
+from feitian_sim.pangu.batched.facts import DataLost, Unavailable
+from feitian_sim.pangu.batched.group_table import GroupTable
+from feitian_sim.pangu.batched.layout import Layout, laid_out
+from feitian_sim.pangu.batched.observer import Observer, publish_copies
+from feitian_sim.pangu.placement import placement_from
+from feitian_sim.pangu.rebalance import Rebalancer, rebalancer_from
+from feitian_sim.scenario.lint.batched_limits import check_memory, left_out
+from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.roles import MASTER_ROLE, roles
+
+#: Groups that are put on their disks in one step.
+_BLOCK = 1 << 18
+
+
+@dataclass(frozen=True, slots=True)
+class Outcome:
+    """Outcome of one run of the batched model. Losses are by ground truth; times of recovery are from the queue on."""
+
+    duration_ns: int
+    #: Time, chunks of data and their bytes, of each instant at which data was lost.
+    losses: tuple[tuple[int, int, int], ...]
+    #: Bytes of the pieces that failed for good.
+    destroyed_bytes: int
+    repaired_pieces: int
+    #: Bytes that repairs wrote, read, and sent between racks.
+    repaired_bytes: int
+    read_bytes: int
+    cross_rack_bytes: int
+    #: Over the repaired pieces; 0 if there are none.
+    recovery_mean_s: float
+    recovery_max_s: float
+    #: Groups that wait for repair at the end.
+    open_repairs: int
+    #: Time in which any group was unavailable and not lost, and its sum over the groups.
+    unavailable_s: float
+    unavailable_group_s: float
+    #: If asked for, of each repaired piece: its group, the pieces that this lacked at its start, and its end (ns).
+    repairs: tuple[Ints, Ints, Ints] | None = None
+    #: If asked for, the disk of each piece at the end, [groups, width]; the number of disks for a piece that is gone.
+    disks: Column | None = None
+    #: For each of ``losses``, the groups that were whole enough before it. A lost stripe may lose more chunks later.
+    lost_groups: tuple[int, ...] = ()
+    #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
+    limit_durations_s: tuple[float, ...] = ()
+
+    @property
+    def lost_chunks(self) -> int:
+        """Chunks of data that were lost."""
+        return sum(chunks for _, chunks, _ in self.losses)
+
+    @property
+    def lost_bytes(self) -> int:
+        """Bytes of the chunks of data that were lost."""
+        return sum(size_bytes for _, _, size_bytes in self.losses)
+
+
+class BatchedRuns:
+    """Runs of a scenario with Pangu in the batched model, all on the layout of run ``run``, which is placed once.
+
+    Machines that operations draw are those of that run too. ``tables``: group tables that will be in memory at once.
+    Raises ScenarioError for a scenario without Pangu, a dataset that cannot be placed, or one too large for the memory.
+    """
+
+    def __init__(self, loaded: Loaded, run: int = 0, *, sim: Simulation | None = None, tables: int = 2) -> None:
+        scenario = loaded.scenario
+        if scenario.pangu is None:
+            raise ScenarioError(f"{loaded.path}: the scenario has no Pangu: add a section pangu with a dataset")
+        check_memory(scenario, tables)
+        # A bad trace is refused before minutes are spent on the dataset.
+        for fault in scenario.faults:
+            if (trace := getattr(fault, "trace", None)) is not None:
+                found = loaded.base_dir, loaded.data_dirs, scenario.duration
+                read_trace(trace, fault.unit, scenario.cluster, *found, ends=fault.ends)
+        self._loaded = loaded
+        self._config = config = scenario.pangu
+        self._roles = roles(scenario)
+        #: What of the scenario has no effect in this model, in sentences.
+        self.left_out = left_out(scenario)
+        sim = sim or Simulation(scenario.seed, run)
+        with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
+            #: The hardware on which the dataset was placed.
+            self.datacenter = DataCenter(sim, scenario.cluster)
+            self._planned = operations.prepare(sim, self.datacenter, scenario.operations, self._roles)
+            self._rebalancer: Rebalancer = self._own("pangu.rebalance") or rebalancer_from(config.rebalance)
+            policy = self._rebalancer.placement(self._own("pangu.placement") or placement_from(config.placement))
+            self.layout: Layout = laid_out(sim, self.datacenter, policy, config)
+
+    def _own(self, key: str) -> Any:
+        return next((part.create() for part in self._loaded.policies if part.key == key), None)
+
+    def observed(self) -> BatchedCell:
+        """Wire the cell on the hardware and the table of the layout itself, with all its facts and samples."""
+        sim, scenario = self.datacenter.sim, self._loaded.scenario
+        # The hardware does not see the copies, so its samples of traffic and energy would be wrong.
+        sim.probes.clear()
+        sim.final_probes.clear()
+        cell = self._cell(self.datacenter, self.layout.table, partial(publish_copies, sim), merges=True)
+        Observer(sim, cell, self.layout.chunks)
+        self._start(self.datacenter, cell, scenario.faults, scenario.duration)
+        return cell
+
+    def simulate(
+        self,
+        run: int,
+        faults: Sequence[Fault] | None = None,
+        duration_ns: int | None = None,
+        *,
+        until_loss: bool = False,
+        keep_repairs: bool = False,
+        keep_table: bool = False,
+        table: GroupTable | None = None,
+    ) -> Outcome:
+        """Simulate the failures of run ``run`` on a copy of the layout, without samples and tables of facts.
+
+        ``faults`` and ``duration_ns`` take the place of the scenario's. ``until_loss``: end at the first loss.
+        ``table`` takes the place of the layout's (:meth:`table_on`).
+        """
+        with no_collection():
+            outcome = self._simulated(run, faults, duration_ns, until_loss, keep_repairs, keep_table, table)
+            # All of the run is garbage now, and still young. Later the collector would search all objects for it.
+            gc.collect(0)
+        return outcome
+
+    def _simulated(
+        self,
+        run: int,
+        faults: Sequence[Fault] | None,
+        duration_ns: int | None,
+        until_loss: bool,
+        keep_repairs: bool,
+        keep_table: bool,
+        table: GroupTable | None,
+    ) -> Outcome:
+        scenario = self._loaded.scenario
+        duration_ns = duration_ns or scenario.duration
+        sim = Simulation(scenario.seed, run)
+        losses: list[tuple[int, int, int]] = []
+        unavailable, lost_so_far = [(0, 0)], [0]
+        logs = [np.zeros((0, arrays.LOG_COLUMNS), dtype=np.int64)]
+
+        def note_loss(time_ns: int, lost: DataLost) -> None:
+            losses.append((time_ns, lost.chunks, lost.size_bytes))
+            lost_so_far.append(cell.table.count(arrays.LOST_GROUPS))
+            if until_loss:
+                sim.end("data was lost")
+
+        sim.facts.subscribe(DataLost, note_loss)
+        sim.facts.subscribe(Unavailable, lambda time_ns, told: unavailable.append((time_ns, told.groups)))
+        with blaming(tuple(part.own for part in self._loaded.policies)):
+            datacenter = DataCenter(sim, scenario.cluster)
+            for name in self._planned.absent:
+                datacenter.machine(name).switch_off("not added yet")
+            start = self.layout.table if table is None else table
+            cell = self._cell(datacenter, start.copy(), logs.append if keep_repairs else None, merges=False)
+            self._start(datacenter, cell, scenario.faults if faults is None else faults, duration_ns)
+            sim.run_until(duration_ns)
+        outcome = _outcome(cell, sim.now, losses, unavailable, np.concatenate(logs) if keep_repairs else None, keep_table)
+        cell.dissolve()
+        return replace(outcome, lost_groups=tuple(np.diff(lost_so_far).tolist()))
+
+    def table_on(self, disks: Column) -> GroupTable:
+        """A table of the layout's groups with every piece on the given disk: [groups, width]."""
+        first, count = self.layout.table, len(self.layout.server_of)
+        table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
+        # Each disk is dealt to as a server of its own.
+        own, room_bytes = np.arange(count + 1, dtype=np.int32), np.full(count, np.iinfo(np.int64).max)
+        ends, dealt = np.ones(count), np.zeros(count, dtype=np.int64)
+        for at in range(0, len(disks), _BLOCK):
+            block = disks[at : at + _BLOCK].astype(np.int32)
+            loops.deal(table.arrays, at, block, block[:0], own, ends, room_bytes, dealt)
+        return table
+
+    def _cell(
+        self, datacenter: DataCenter, table: GroupTable, on_log: Callable[[Ints], object] | None, *, merges: bool
+    ) -> BatchedCell:
+        masters = [datacenter.machine(name) for name in self._roles[MASTER_ROLE]]
+        return BatchedCell(datacenter, self._config, self.layout, table, self._rebalancer, masters, on_log, merges=merges)
+
+    def _start(self, datacenter: DataCenter, cell: BatchedCell, striking: Sequence[Fault], duration_ns: int) -> None:
+        """Schedule faults and operations. Other roles that faults name get processes that do nothing."""
+        targets = [getattr(fault, "target", None) for fault in striking]
+        named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
+        idle = [
+            Daemon(datacenter.machine(name), f"{role}@{name}", role, lambda _: None)
+            for role, names in self._roles.items()
+            for name in (names if role in named and role != CHUNK_SERVER_ROLE else ())
+        ]
+        for daemon in idle:
+            daemon.start()
+        loaded, sim = self._loaded, datacenter.sim
+        faults.install(sim, datacenter, [*cell.daemons, *idle], striking, loaded.data_dirs, loaded.base_dir, duration_ns)
+        operations.schedule(sim, datacenter, cell, self._planned)
+
+
+def _outcome(
+    cell: BatchedCell,
+    end_ns: int,
+    losses: list[tuple[int, int, int]],
+    unavailable: list[tuple[int, int]],
+    log: Ints | None,
+    keep_table: bool,
+) -> Outcome:
+    total = partial(cell.scheduler.total, arrays.REPAIR)
+    ends_ns = [time_ns for time_ns, _ in unavailable[1:]] + [end_ns]
+    spans = [(until_ns - time_ns, groups) for (time_ns, groups), until_ns in zip(unavailable, ends_ns, strict=True)]
+    repairs = None
+    if log is not None:
+        log = log[log[:, arrays.LOG_LANE] == arrays.REPAIR]
+        repairs = log[:, arrays.LOG_GROUP], cell.table.scheme.width - log[:, arrays.LOG_LEFT], log[:, arrays.LOG_LAST_NS]
+    return Outcome(
+        duration_ns=end_ns,
+        losses=tuple(losses),
+        destroyed_bytes=cell.table.count(arrays.DESTROYED_BYTES),
+        repaired_pieces=total(arrays.PIECES),
+        repaired_bytes=total(arrays.BYTES),
+        read_bytes=total(arrays.READ_BYTES),
+        cross_rack_bytes=total(arrays.CROSS_RACK_BYTES),
+        recovery_mean_s=float(cell.scheduler.copies.waited_s[arrays.REPAIR]) / max(1, total(arrays.PIECES)),
+        recovery_max_s=total(arrays.LONGEST_NS) / SECOND,
+        open_repairs=sum(count for _, count in cell.scheduler.open_repairs()),
+        unavailable_s=sum(span_ns for span_ns, groups in spans if groups) / SECOND,
+        unavailable_group_s=sum(span_ns * groups for span_ns, groups in spans) / SECOND,
+        repairs=repairs,
+        limit_durations_s=cell.scheduler.limit_durations_s(),
+        disks=cell.table.arrays.disks if keep_table else None,
+    )

@@ -1,0 +1,105 @@
+"""Warnings about loads that completed nothing, from the facts of a finished run."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Any
+
+import numpy as np
+
+from feitian_sim.kernel import SECOND, FactTables
+from feitian_sim.kernel.metric import Column, Tables, rows
+from feitian_sim.runtime.load_requests import NOT_REQUESTS, has_requests, loads_of
+from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.workloads.history_config import HistoryLoad
+from feitian_sim.workloads.paced_config import PacedLoad
+
+#: Kinds of load whose requests are meant to be rejected, or that make none of their own.
+_UNCHECKED_KINDS = ("wrong-requests", "attack", "key-rotation", "maintenance")
+#: Operations by which a load prepares its files and buckets, by the kind of their facts.
+_SETUP_OPS = {"pangu.operation": ("create", "open", "make-directory"), "oss.operation": ("create-bucket",)}
+#: The kinds of requests that run as jobs. They may outlast a run, and make progress by the instances that end.
+_JOBS = ("fuxi.app_ended", "odps.statement")
+
+
+def load_warnings(loads: Sequence[Any], facts: FactTables, tables: Tables) -> Iterator[str]:
+    """A warning for each load that was due to start and has no successful request, with the reason."""
+    kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
+    for load, name in zip(loads, load_names(loads), strict=True):
+        start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
+        if getattr(load, "kind", "") not in _UNCHECKED_KINDS and start_s < tables.duration_s:
+            errors = _errors(load, name, kinds, tables)
+            if errors is not None and (reason := _reason(load, name, errors, tables)):
+                yield f"load {name} completed nothing: {reason}"
+
+
+def _errors(load: Any, name: str, kinds: Sequence[str], tables: Tables) -> list[str] | None:
+    """The error of each request of the load that ended; None if one succeeded."""
+    errors: list[str] = []
+    # To a recorded history, an error such as "no such file" is a result; its invariants decide whether it is right.
+    kinds = () if isinstance(load, HistoryLoad) else kinds
+    # Facts with a ``load`` come first: where a load has them, those with an ``owner`` are only steps of its requests.
+    for kind in sorted(kinds, key=lambda kind: "load" not in tables.columns(kind)):
+        columns = tables.columns(kind)
+        if "load" not in columns and (errors or getattr(load, "kind", "") == "lock"):
+            break
+        if "ok" not in columns and "error" not in columns:
+            continue
+        chosen = loads_of(columns) == name
+        failed = ~columns["ok"] if "ok" in columns else columns["error"] != ""
+        succeeded = chosen & ~failed
+        if succeeded.any() and not (isinstance(load, PacedLoad) and _are_setup(kind, columns, succeeded)):
+            return None
+        count = int(np.sum(chosen & failed))
+        errors += columns["error"][chosen & failed].tolist() if "error" in columns else [""] * count
+    return errors
+
+
+def _are_setup(kind: str, columns: Mapping[str, Column], chosen: Column) -> bool:
+    return kind in _SETUP_OPS and all(op in _SETUP_OPS[kind] for op in columns["op"][chosen])
+
+
+def _reason(load: Any, name: str, errors: Sequence[str], tables: Tables) -> str:
+    """Why a load without a successful request has none; empty if there is no sign of a problem."""
+    if service := tables.lookup("workloads.not_started", "load", "service").get(name):
+        return f"it never started, because {service} did not become ready before the run ended"
+    is_stopped_by_user = getattr(load, "time_limit", None) is not None and "stopped" in errors
+    if isinstance(load, HistoryLoad) or is_stopped_by_user:
+        return ""
+    unfinished = rows(tables.columns("run.unfinished"), load=name)
+    open_count = 0
+    if unfinished:
+        is_request = ~np.isin(unfinished["what"].astype(str), NOT_REQUESTS)
+        open_count = int(np.sum(unfinished["count"][is_request]))
+        is_job = np.isin(unfinished["ends_as"].astype(str), _JOBS)
+        if not errors and is_job.any() and tables.count("fuxi.instance_ended"):
+            return ""
+    if errors:
+        still_open = f", and {open_count:,} had not ended" if open_count else ""
+        return f"{_requests(len(errors))} failed{still_open}{_commonest(errors)}"
+    if open_count:
+        return f"its requests never ended ({open_count:,} in flight at the end of the run)"
+    if tables.count("workloads.dropped", load=name):
+        reasons = rows(tables.columns("workloads.dropped"), load=name)["why"]
+        return f"its arrivals were dropped{_commonest(reasons.tolist())}"
+    # An open load may have had no arrival yet, and other kinds may record no requests.
+    is_closed = isinstance(load, PacedLoad) and load.arrival is None
+    return "its clients issued no request before the run ended" if is_closed else ""
+
+
+def _requests(count: int) -> str:
+    return "1 request" if count == 1 else f"{count:,} requests"
+
+
+def _commonest(errors: Sequence[str]) -> str:
+    """The commonest error. Texts that differ only in the numbers within them count as one; bare codes do not."""
+    counts: Counter[str] = Counter()
+    examples: dict[str, str] = {}
+    for error, count in Counter(errors).items():
+        pattern = error if error.isdigit() else re.sub(r"\d+", "0", error)
+        counts[pattern] += count
+        examples.setdefault(pattern, error)
+    pattern, count = counts.most_common(1)[0]
+    return f"; the commonest error ({count:,} times): {examples[pattern]}" if pattern else ""

@@ -1,0 +1,441 @@
+"""From a loaded scenario to a platform that runs: builds everything and puts it together.
+
+The order is fixed, since events of one instant run in the order in which they were scheduled: simulation, hardware,
+Kuafu, the subsystems of the table (each after those that it needs), loads, faults, operations. Checkers and tables of
+facts listen from before the first fact.
+"""
+
+from __future__ import annotations
+
+import gc
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+from typing import Any
+
+from feitian_sim.authority import Authorizer, CredentialIssuer
+from feitian_sim.authority.renewal import Renewals
+from feitian_sim.checking.checker import Checker
+from feitian_sim.dayu.subsystem import DAYU
+from feitian_sim.faults import wiring as faults
+from feitian_sim.hardware import Daemon, DataCenter, Machine
+from feitian_sim.hardware.daemon import tell_roles
+from feitian_sim.hardware.machine_use import tell_installed
+from feitian_sim.hardware.utilization import Utilization
+from feitian_sim.kernel import (
+    SECOND,
+    EventRecorder,
+    FactTables,
+    InvariantError,
+    ScenarioError,
+    Simulation,
+    less_collection,
+    no_collection,
+)
+from feitian_sim.kernel.causes import CausalSimulation, Causes
+from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kernel.facts import FactBus
+from feitian_sim.kernel.huge_pages import EVENTS_BETWEEN, use_huge_pages
+from feitian_sim.kernel.metric import Tables, measure, measure_kinds
+from feitian_sim.kernel.stalled import in_words
+from feitian_sim.kuafu import NameResolver
+from feitian_sim.kuafu.rpc import Kuafu
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.operations import wiring as operations
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
+from feitian_sim.scenario.custom_load_code import LoadCode
+from feitian_sim.scenario.lint.batched_limits import check_memory
+from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.model import Scenario
+from feitian_sim.scenario.platform import loads as workloads
+from feitian_sim.scenario.platform.early_stop import evidence
+from feitian_sim.scenario.platform.inspection import Inspections
+from feitian_sim.scenario.platform.load_warnings import load_warnings
+from feitian_sim.scenario.platform.preload import preload_options
+from feitian_sim.scenario.platform.warmup import found_warmup_s, sample_times_ns
+from feitian_sim.scenario.plugins import blaming
+from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+
+#: Time stands still after so many events of one instant, plus so many for each machine, disk and client, which may all
+#: act at once. Source: own assumption; five times the limit of the invariant G8, and some seconds of wall time.
+_EVENTS_PER_INSTANT, _EVENTS_PER_ACTOR = 1_000_000, 100
+
+
+@dataclass(frozen=True, slots=True)
+class Ran:
+    """The results of a run in memory."""
+
+    facts: FactTables
+    tables: Tables
+    digest: str
+    event_digest: str
+    subsystems: tuple[Subsystem, ...] = SUBSYSTEMS
+    #: Why it ended before its time; empty if it did not.
+    ended_because: str = ""
+    #: What of the scenario had no effect, in sentences.
+    left_out: tuple[str, ...] = ()
+    #: The configurations of the loads that ran.
+    loads: Sequence[Any] = ()
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Warnings for the user: why it ended early, work that had stalled, and loads that completed nothing."""
+        early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
+        of_loads = load_warnings(self.loads, self.facts, self.tables)
+        return (*self.left_out, *filter(None, [early]), *in_words(self.tables), *of_loads)
+
+    @property
+    def metrics(self) -> dict[str, float]:
+        """Every metric that has something to measure, for all and for single kinds of machines and faults."""
+        metrics = library(self.subsystems)
+        return measure(metrics, self.tables) | measure_kinds(metrics, self.tables)
+
+
+def _simulation(
+    scenario: Scenario, run: int, event_hash: bool, recorder: EventRecorder | None, causes: Causes | None
+) -> Simulation:
+    ties = scenario.check is not None and bool(scenario.check.ties)
+    simulation = Simulation if causes is None else partial(CausalSimulation, causes)
+    sim = simulation(
+        scenario.seed,
+        run,
+        event_hash=event_hash,
+        recorder=recorder,
+        drawn_ties=ties,
+        # A checked scenario runs under many seeds. With the same keys in each, signatures are computed only once.
+        common_secrets=scenario.check is not None,
+    )
+    cluster = scenario.cluster
+    clients = sum(getattr(load, "clients", None) or 0 for load in scenario.load)
+    actors = cluster.server_count + cluster.disk_count + clients
+    sim.max_events_per_instant = _EVENTS_PER_INSTANT + _EVENTS_PER_ACTOR * actors
+    return sim
+
+
+class Platform:
+    """Everything of one run, wired and ready."""
+
+    #: What of the scenario has no effect, in sentences.
+    left_out: tuple[str, ...] = ()
+    # The number of events after which the heap is next moved into huge pages.
+    _huge_pages_at = EVENTS_BETWEEN
+    # In the second phase of a check.
+    _inspections: Inspections | None = None
+    # None in the batched model, whose copies the hardware does not see.
+    _utilization: Utilization | None = None
+
+    def __init__(
+        self,
+        loaded: Loaded,
+        run: int,
+        *,
+        event_hash: bool = False,
+        tables: bool = True,
+        recorder: EventRecorder | None = None,
+        causes: Causes | None = None,
+        subscribe: Callable[[FactBus], None] | None = None,
+    ) -> None:
+        scenario = loaded.scenario
+        self._loaded = loaded
+        self.sim = _simulation(scenario, run, event_hash, recorder, causes)
+        #: The oracles, which listen from before the first fact; None where the scenario has no ``check``.
+        self.checker = checker_of(scenario, self.sim.facts)
+        self.facts = FactTables(self.sim.facts) if tables else None
+        if subscribe is not None:
+            subscribe(self.sim.facts)
+        configs = scenario.configured()
+        measured = any(one.reads_accounts for one in scenario.subsystems if one.name in configs)
+        self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
+        self._utilization = Utilization(self.datacenter)
+        self.sim.final_probes.append(self._utilization.emit)
+        self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs)
+        self.authorizer = Authorizer(
+            self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
+        )
+        renews = scenario.zhongkui.lifetime - scenario.zhongkui.renew_before < 2 * scenario.duration
+        if renews and scenario.check is not None and scenario.check.liveness is not None:
+            # After the faults that end at that instant.
+            self.sim.call_at(scenario.check.liveness.after + 1, self._set_clocks, scenario.check.liveness.core)
+        renewals = Renewals(self.sim, scenario.zhongkui, self._resolver, scenario.duration)
+        if scenario.coordination is not None:
+            # Without Nuwa there is no authority, and capabilities cannot be renewed.
+            self.authorizer.on_hold.append(renewals.hold)
+        self.kuafu = Kuafu(self.sim, self.datacenter, self.authorizer, scenario.kuafu)
+        # After Kuafu: its proxies belong to the base system of a machine, by which the others are installed.
+        for name in bare_machines(scenario):
+            self.datacenter.machine(name).is_bare = True
+        #: The cells of the subsystems.
+        self.context = CellContext(
+            self.datacenter,
+            self.kuafu,
+            self.identities,
+            policies=self._own,
+            programs=LoadCode(loaded.policies, loaded.base_dir),
+            added_later=machines_added_later(scenario),
+            data_file=lambda name: find_data_file(name, loaded.base_dir, loaded.data_dirs),
+        )
+        self.cell = self.context.cell
+        self.context.at_inspection.append(renewals.tell_due)
+        if scenario.check is not None and scenario.check.liveness is not None:
+            self._inspections = Inspections(self.context, scenario.check, scenario.duration)
+        # Before anything is placed: machines that are to be added later hold nothing of the dataset.
+        planned = operations.prepare(self.sim, self.datacenter, scenario.operations, roles(scenario))
+        if DAYU.name in configs:
+            # Dayu brings the software of machines that join.
+            for name in planned.absent:
+                self.datacenter.machine(name).is_bare = True
+        operator = self._build_cells(operated=bool(planned.orders))
+        self.loads = workloads.set_up(
+            self.context,
+            scenario.load,
+            loaded.data_dirs,
+            loaded.base_dir,
+            scenario.duration,
+            scenario.more_kinds,
+        )
+        for begin in (*self.context.at_start, *(load.start for load in self.loads)):
+            begin()
+        daemons = [*self.context.daemons, *self.kuafu.daemons]
+        self.context.on_installed.append(daemons.append)
+        #: Every process that a fault can reach.
+        self.daemons: Sequence[Daemon] = daemons
+        liveness = scenario.check.liveness if scenario.check is not None else None
+        faults.install(
+            self.sim,
+            self.datacenter,
+            self.daemons,
+            scenario.faults,
+            loaded.data_dirs,
+            loaded.base_dir,
+            duration_ns=scenario.duration,
+            leaders=self.context.leaders,
+            explicit_until_ns=liveness.after if liveness is not None and liveness.elide else math.inf,
+            margin_ns=liveness.margin if liveness is not None and liveness.elide else None,
+        )
+        #: Decides when a checked run may end early; None if it runs to its end.
+        self._evidence = evidence(self.sim, scenario, self.checker, self.loads) if self.checker is not None else None
+        if operator is not None:
+            operations.schedule(self.sim, self.datacenter, operator, planned)
+
+    def _build_cells(self, *, operated: bool) -> operations.Operator | None:
+        """Build the subsystems; the result gets the scenario's operations: Pangu's operator, or Dayu where it is."""
+        configs = self._loaded.scenario.configured()
+        options = preload_options(self._loaded.scenario, self.context)
+        operator: operations.Operator | None = None
+        for subsystem in building_order(self._loaded.scenario.subsystems):
+            if subsystem.name in configs:
+                cell = self.context.build(subsystem, configs[subsystem.name], **options.get(subsystem.name, {}))
+                if operated and isinstance(cell, PanguCell):
+                    # Now, since it has known the master since before time 0.
+                    operator = cell.operator
+                elif operated and subsystem is DAYU:
+                    operator = cell
+        return operator
+
+    def _set_clocks(self, core: tuple[str, ...]) -> None:
+        """Set the wall clocks of a healed core right where they are wrong by more than ``zhongkui.skew``.
+
+        Where capabilities are renewed during the run, such a machine refuses the new ones, so it is not healthy.
+        """
+        for name in core:
+            clock = self.datacenter.machine(name).clock
+            if abs(self.sim.now - clock.wall_ns) > self.authorizer.skew_ns:
+                clock.step_wall(self.sim.now - clock.wall_ns)
+
+    def _resolver(self, machine: Machine) -> NameResolver:
+        return self.context.cell(NuwaCell).agent(machine).resolver
+
+    def _own(self, key: str) -> Any:
+        """A new object of the user's own class at ``key``; None where the scenario names none."""
+        return next((part.create() for part in self._loaded.policies if part.key == key), None)
+
+    def run(self) -> Ran:
+        """Run to the end of the scenario, sampling on the way.
+
+        Raises ScenarioError for an error in the user's own class, InvariantError if an invariant does not hold.
+        """
+        try:
+            with blaming(tuple(part.own for part in self._loaded.policies)), less_collection():
+                # The collector need not look through the platform again and again while it runs.
+                gc.freeze()
+                self.simulate()
+                # Nor through what the run has made, as it would at once afterwards.
+                gc.freeze()
+        finally:
+            gc.unfreeze()
+        scenario = self._loaded.scenario
+        assert self.facts is not None, "a platform without tables can only be simulated"
+        tables = Tables(self.facts.columns, duration_s=self.sim.now / SECOND, warmup_s=scenario.warmup / SECOND)
+        if scenario.warmup_rule == "mser-5":
+            tables.warmup_s = found_warmup_s(tables, scenario.warmup / SECOND)
+        for subsystem in scenario.subsystems:
+            if subsystem.stalled is not None:
+                for found in resolved(subsystem.stalled)(tables):
+                    self.sim.emit(found)
+        digests = self.sim.facts.digest(), self.sim.event_digest()
+        loads = scenario.load if self.loads else ()
+        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads)
+
+    def simulate(self) -> None:
+        """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""
+        if self.checker is None:
+            self._simulate()
+            return
+        with self.checker.watching(lambda: self.sim.now):
+            self._simulate()
+
+    def dissolve(self) -> None:
+        """Free the memory of a run that is over and no longer needed.
+
+        The objects of a platform refer to each other in cycles. Python frees cycles only after a search, which takes as
+        long as building a short run. So the central objects drop their references here.
+        """
+        parts = (self.sim.facts, self.kuafu, self.datacenter.network, self.datacenter, self.authorizer, self.identities)
+        cells = [cell for cell in self.context.cells.values() if hasattr(cell, "__dict__")]
+        sim, unfinished = self.sim, self.sim.unfinished
+        for part in (*parts, *cells, self.context, sim, self):
+            vars(part).clear()
+        # What was under way is closed now, and may trigger events and end operations while it ends.
+        vars(sim).update(schedule=_ignored, unfinished=unfinished)
+
+    def _simulate(self) -> None:
+        scenario, sim = self._loaded.scenario, self.sim
+        tell_installed(self.datacenter)
+        tell_roles(sim, self.daemons)
+        self.datacenter.emit_disk_use()
+        for time_ns in sample_times_ns(scenario):
+            if not self._runs_on_to(time_ns):
+                break
+            self._sample()
+        else:
+            self._runs_on_to(scenario.duration)
+        self._sample()
+        if self._inspections is not None:
+            self._inspections.finish()
+        for probe in sim.final_probes:
+            probe()
+        for told in sim.unfinished.told():
+            sim.emit(told)
+        self.datacenter.emit_disk_use()
+        if self.checker is not None:
+            for tell in (self.kuafu.check, *self.context.at_end):
+                tell()
+            self.checker.finish(sim.now)
+        wrong = [message for load in self.loads for message in load.check()]
+        if wrong:
+            raise InvariantError("; ".join(wrong))
+
+    def _runs_on_to(self, time_ns: int) -> bool:
+        """Run to this time; False when the run was over before."""
+        while self._evidence is not None and (look_ns := self._evidence.next_look_ns(self.sim.now)) < time_ns:
+            self._run_until(look_ns)
+            if self._evidence.is_enough(look_ns):
+                return False
+        self._run_until(time_ns)
+        if self.sim.event_count >= self._huge_pages_at:
+            self._huge_pages_at = self.sim.event_count + EVENTS_BETWEEN
+            use_huge_pages()
+        return not self.sim.ended_because
+
+    def _run_until(self, time_ns: int) -> None:
+        warmup_ns = self._loaded.scenario.warmup
+        if self._utilization is not None and self.sim.now < warmup_ns <= time_ns:
+            self._run_inspected(warmup_ns)
+            self._utilization.reset()
+        self._run_inspected(time_ns)
+
+    def _run_inspected(self, time_ns: int) -> None:
+        while self._inspections is not None and self._inspections.next_ns <= time_ns and not self.sim.ended_because:
+            self.sim.run_until(self._inspections.next_ns)
+            self._inspections.inspect()
+        self.sim.run_until(time_ns)
+
+    def _sample(self) -> None:
+        for probe in self.sim.probes:
+            probe()
+
+
+class BatchedPlatform(Platform):
+    """Run of a scenario with ``pangu.model: batched``: hardware, faults, operations and the batched cell."""
+
+    def __init__(
+        self,
+        loaded: Loaded,
+        run: int,
+        *,
+        event_hash: bool = False,
+        recorder: EventRecorder | None = None,
+        causes: Causes | None = None,
+        subscribe: Callable[[FactBus], None] | None = None,
+    ) -> None:
+        # Its loops are compiled by numba, so it is imported only where it is used.
+        from feitian_sim.scenario.platform.batched import BatchedRuns
+
+        if loaded.scenario.check is not None:
+            raise ScenarioError("check: the batched model has no messages to check; set pangu.model: explicit")
+        self._loaded = loaded
+        self.sim = _simulation(loaded.scenario, run, event_hash, recorder, causes)
+        self.checker, self._evidence, self.loads = None, None, []
+        self.facts = FactTables(self.sim.facts)
+        if subscribe is not None:
+            subscribe(self.sim.facts)
+        runs = BatchedRuns(loaded, sim=self.sim, tables=1)
+        self.datacenter, self.left_out = runs.datacenter, runs.left_out
+        #: The cell.
+        self.pangu = runs.observed()
+        self.daemons = self.pangu.daemons
+
+    def dissolve(self) -> None:
+        """Free the large tables of a run that is over."""
+        self.pangu.dissolve()
+
+
+def _ignored(*_: object) -> None:
+    """Schedule nothing: the run is over."""
+
+
+def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
+    """The oracles of a run of this scenario, subscribed to its facts; None where it has no ``check``."""
+    if scenario.check is None:
+        return None
+    configs = scenario.configured()
+    there = [one for one in scenario.subsystems if one.name in configs]
+    features = [feature for one in there for feature in one.features(configs[one.name], configs)]
+    features += [feature for load in scenario.load for feature in getattr(load, "features", ())]
+    # By the names of subsystems, features and kinds of load an invariant knows whether it has anything to judge.
+    parts = ("kuafu", *configs, *features, *scenario.load_kinds)
+    if scenario.operations:
+        parts += ("operations",)
+    if scenario.has_renewals:
+        parts += ("renewals",)
+    check = scenario.check
+    if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
+        check = check.model_copy(update={"budget": check.budget.model_copy(update={"replicas": scenario.pangu.replicas})})
+    return Checker(check, facts, parts, [invariant for one in there for invariant in one.invariants])
+
+
+def build(
+    loaded: Loaded,
+    run: int = 0,
+    *,
+    event_hash: bool = False,
+    recorder: EventRecorder | None = None,
+    causes: Causes | None = None,
+    subscribe: Callable[[FactBus], None] | None = None,
+) -> Platform:
+    """Wire the platform of run number ``run``, which records its ``causes``. Raises ScenarioError for unusable inputs.
+
+    ``subscribe`` is called before the first fact.
+    """
+    scenario = loaded.scenario
+    if not scenario.is_batched:
+        check_memory(scenario)
+    # The user's placement policy runs already when the dataset is placed.
+    with blaming(tuple(part.own for part in loaded.policies)), no_collection():
+        kind = BatchedPlatform if scenario.is_batched else Platform
+        return kind(loaded, run, event_hash=event_hash, recorder=recorder, causes=causes, subscribe=subscribe)

@@ -1,0 +1,1 @@
+"""From YAML text to plain data, with the position of every key."""

@@ -1,0 +1,118 @@
+"""Checks of the section ``ace``: what its pages use is there, released versions exist, and loads ask for its pages."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.services.ace.config import ApplicationConfig
+from feitian_sim.services.ace.loads.config import WebLoad
+from feitian_sim.services.ace.pages import GetObjectStep, ReadRowStep, TransactionStep, WriteRowStep
+from feitian_sim.services.rds.config import RecordsDataset, origin_of
+
+
+def applications_are_possible(draft: Draft) -> Iterator[Problem]:
+    """Each application has a flavour for its instances, versions for its releases, and what its pages use."""
+    scenario = draft.scenario
+    if scenario.ace is None or not draft.sound(("ace",)):
+        return
+    for number, application in enumerate(scenario.ace.applications):
+        path: KeyPath = ("ace", "applications", number)
+        flavours = scenario.ecs.flavours if scenario.ecs is not None else {}
+        if flavours and draft.sound(("ecs",)) and application.flavour not in flavours:
+            message = f"there is no flavour {application.flavour!r}{suggestion(application.flavour, flavours)}"
+            yield draft.problem((*path, "flavour") if (*path, "flavour") in draft.source.values else path, message)
+        yield from _releases(draft, path, application)
+        for name, page in application.pages.items():
+            yield from _steps(draft, (*path, "pages", name, "steps"), page.steps)
+        for place, version in enumerate(application.versions):
+            for name, page in version.pages.items():
+                yield from _steps(draft, (*path, "versions", place, "pages", name, "steps"), page.steps)
+
+
+def _releases(draft: Draft, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
+    versions = [one.version for one in application.versions]
+    for place, order in enumerate(application.releases):
+        if order.version not in versions:
+            message = f"{application.name} has no version {order.version}: add it to versions ({', '.join(versions)})"
+            yield draft.problem((*path, "releases", place, "version"), message)
+
+
+def releases_begin_in_time(draft: Draft) -> Iterator[Problem]:
+    """Warning: a release after the end of the run never begins."""
+    scenario = draft.scenario
+    if scenario.ace is None or not draft.sound(("ace",), ("duration",)):
+        return
+    for number, application in enumerate(scenario.ace.applications):
+        for place, order in enumerate(application.releases):
+            if order.at >= scenario.duration:
+                path = ("ace", "applications", number, "releases", place, "at")
+                yield draft.problem(
+                    path, f"the simulation is over by then: it lasts {format_duration(scenario.duration)}"
+                )
+
+
+def releases_get_requests(draft: Draft) -> Iterator[Problem]:
+    """Warning: a version with errors is released to an application without users, so ``rollout.errors`` cannot act."""
+    ace = draft.scenario.ace
+    if ace is None or not draft.sound(("ace",), ("load",)):
+        return
+    loaded = {load.application for _, load in draft.items("load") if isinstance(load, WebLoad)}
+    for number, application in enumerate(ace.applications):
+        released = {order.version for order in application.releases}
+        for place, version in enumerate(application.versions):
+            if version.errors and version.version in released and application.name not in loaded:
+                message = (
+                    f"no load sends requests to {application.name}, so rollout.errors cannot roll this version back: "
+                    "add a load of kind web"
+                )
+                yield draft.problem(("ace", "applications", number, "versions", place, "errors"), message)
+
+
+def _steps(draft: Draft, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
+    """What a page uses is there, with a key or rows that fit."""
+    scenario = draft.scenario
+    for place, step in enumerate(steps):
+        at = (*path, place)
+        if isinstance(step, ReadRowStep | WriteRowStep) and draft.sound(("ots",)):
+            tables = {table.name: table for table in scenario.ots.tables} if scenario.ots is not None else {}
+            if step.table not in tables:
+                hint = suggestion(step.table, tables) if tables else ": add the section ots with its tables"
+                yield draft.problem((*at, "table"), f"there is no table {step.table!r}{hint}")
+            elif list(tables[step.table].key.values()) != ["string"]:
+                yield draft.problem((*at, "table"), f"the key of {step.table} must be one column of type string")
+        elif isinstance(step, GetObjectStep) and scenario.oss is None and draft.sound(("oss",)):
+            yield draft.problem((*at, "bucket"), "objects are in OSS: add the sections ots: {} and oss: {}")
+        elif isinstance(step, TransactionStep) and draft.sound(("rds",)):
+            databases = {one.name: one for one in scenario.rds.databases} if scenario.rds is not None else {}
+            found = databases.get(step.database)
+            if found is None:
+                hint = suggestion(step.database, databases) if databases else ": add the section rds with its databases"
+                yield draft.problem((*at, "database"), f"there is no database {step.database!r}{hint}")
+            elif not isinstance(origin_of(found, databases.values()).dataset, RecordsDataset):
+                message = f"{step.database} needs the dataset {{kind: records}}, whose records pages use"
+                yield draft.problem((*at, "database"), message)
+
+
+def loads_have_applications(draft: Draft) -> Iterator[Problem]:
+    """Each load of users names an application, and pages that it has."""
+    ace = draft.scenario.ace
+    if ace is None or not draft.sound(("ace",)):
+        return
+    applications = {one.name: one for one in ace.applications}
+    for path, load in draft.items("load"):
+        if not isinstance(load, WebLoad):
+            continue
+        application = applications.get(load.application)
+        if application is None:
+            message = f"there is no application {load.application!r}{suggestion(load.application, applications)}"
+            yield draft.problem((*path, "application"), message)
+            continue
+        pages = {name for version in application.versions for name in application.pages_of(version.version)}
+        for page in load.pages:
+            if page not in pages:
+                message = f"{load.application} has no page {page!r}{suggestion(page, sorted(pages))}"
+                yield draft.problem((*path, "pages", page), message)

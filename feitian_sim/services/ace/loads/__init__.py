@@ -1,0 +1,1 @@
+"""Loads of ACE: visitors of a web application."""

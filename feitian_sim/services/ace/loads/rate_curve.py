@@ -1,0 +1,72 @@
+"""Rate curve: Poisson arrivals whose rate changes over time. Pure.
+
+The rate is a mean times a factor, which changes steadily between given points. An arrival comes when so much of the
+curve's area has passed as an exponential draw says (time change of a Poisson process; Law, Simulation Modeling and
+Analysis, ch. 8.6.2). So every arrival spends one draw, and each draw is used.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Sequence
+from math import sqrt
+
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.services.ace.loads.config import CrowdConfig
+
+#: A time and the factor from then on, in order of time.
+Points = Sequence[tuple[int, float]]
+
+
+class RateCurve:
+    """Factor of a rate over time. Before the first point and after the last it does not change."""
+
+    def __init__(self, points: Points) -> None:
+        self._times = [time_ns for time_ns, _ in points]
+        self._factors = [factor for _, factor in points]
+
+    def factor(self, time_ns: int) -> float:
+        """The factor at a time."""
+        times, factors = self._times, self._factors
+        place = bisect_right(times, time_ns)
+        if place in (0, len(times)):
+            return factors[max(0, place - 1)]
+        share = (time_ns - times[place - 1]) / (times[place] - times[place - 1])
+        return factors[place - 1] + share * (factors[place] - factors[place - 1])
+
+    def after(self, time_ns: int, area_ns: float) -> int | None:
+        """When so much area has passed since ``time_ns``: the time that it takes at a factor of 1. None: never."""
+        now_ns, factor = time_ns, self.factor(time_ns)
+        for place in range(bisect_right(self._times, time_ns), len(self._times)):
+            end_ns, end = self._times[place], self._factors[place]
+            span_ns = end_ns - now_ns
+            if not span_ns:
+                factor = end
+                continue
+            whole_ns = span_ns * (factor + end) / 2
+            if whole_ns > area_ns:
+                slope = (end - factor) / span_ns
+                return now_ns + int(2 * area_ns / (factor + sqrt(factor * factor + 2 * slope * area_ns)))
+            now_ns, factor, area_ns = end_ns, end, area_ns - whole_ns
+        return now_ns + int(area_ns / factor) if factor else None
+
+
+def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tuple[int, float]]:
+    """The points of days of the same shape, with a mean of 1."""
+    scale, step = len(factors) / plain_sum(factors), len(factors)
+    count = until_ns * step // day_ns + 2
+    return [(place * day_ns // step, factors[place % step] * scale) for place in range(count)]
+
+
+def with_crowds(points: Points, crowds: Sequence[CrowdConfig]) -> list[tuple[int, float]]:
+    """The points of a curve to which crowds are added: each brings the mean rate times its factor at its height."""
+    usual = RateCurve(points)
+    curves = []
+    for crowd in crowds:
+        corners = (crowd.at, crowd.at + crowd.rise, crowd.at + crowd.rise + crowd.lasts)
+        heights = (0.0, crowd.factor - 1, crowd.factor - 1, 0.0)
+        curves.append(RateCurve(tuple(zip((*corners, corners[-1] + crowd.rise), heights, strict=True))))
+    times = sorted({*usual._times, *[time_ns for curve in curves for time_ns in curve._times]})
+    return [
+        (time_ns, usual.factor(time_ns) + plain_sum([curve.factor(time_ns) for curve in curves])) for time_ns in times
+    ]

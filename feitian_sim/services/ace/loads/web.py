@@ -1,0 +1,159 @@
+"""Load of a web application: visits of users, each a few pages with time to look at them.
+
+The pages of a visit are drawn when it begins, so that a slow application changes no later draw. A user who gets an error
+goes on with the next page.
+"""
+
+from __future__ import annotations
+
+import csv
+from bisect import bisect_right
+from itertools import accumulate
+from typing import NamedTuple
+
+from feitian_sim.kernel import SECOND, YEAR, LoadComplete, ScenarioError, Simulation, Stream
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.kernel.data_files import check_columns, open_text
+from feitian_sim.services.ace.client import Visitor
+from feitian_sim.services.ace.loads.config import DayConfig, WebLoad
+from feitian_sim.services.ace.loads.rate_curve import RateCurve, day_points, with_crowds
+from feitian_sim.services.ace.wiring import AceCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import LoadAccount, OperationDropped
+from feitian_sim.workloads.popularity import Chooser
+from feitian_sim.workloads.readiness import awaiting
+
+_USER = "web"
+
+
+class _View(NamedTuple):
+    """A page of a visit, and for how long its user then looks at it."""
+
+    page: str
+    item: int
+    think_ns: int
+
+
+class WebVisitors:
+    """One load: the browsers of its users, and their visits."""
+
+    def __init__(self, config: WebLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self.begun = self.ended = self.dropped = 0
+        self._lasted_ns = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim: Simulation = context.sim
+        self._cell = cell = context.cell(AceCell)
+        application = cell.application(config.application)
+        there = {name for version in application.versions for name in application.pages_of(version.version)}
+        wrong = next((page for page in config.pages if page not in there), None)
+        if wrong is not None:
+            raise ScenarioError(f"load {self.name}: {config.application} has no page {wrong}")
+        weights = config.pages or dict.fromkeys(application.pages, 1.0)
+        self._pages, self._ends = tuple(weights), tuple(accumulate(weights.values()))
+        self._chooser = Chooser(config.popularity)
+        self._draws: Stream = context.stream(self.name, "arrivals", "visit")
+        self._arrivals: Stream = context.stream(self.name, "arrivals", "arrival")
+        self._browsers = [
+            cell.browser(endpoint, config.application, config.patience, name=f"{self.name}-{number}", load=self.name)
+            for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
+        ]
+        until_ns = config.stop or context.duration_ns or YEAR
+        points = [(0, 1.0)]
+        if config.day is not None:
+            points = day_points(self._factors(context, config.day), config.day.length, until_ns)
+        self._curve = RateCurve(with_crowds(points, config.crowds))
+        self._visits = 0
+        self._sim.final_probes.append(self._tell)
+
+    def _factors(self, context: LoadContext, day: DayConfig) -> tuple[float, ...]:
+        if day.file is None:
+            return day.factors
+        path = context.data_file(day.file)
+        with open_text(path) as text:
+            rows = csv.DictReader(text)
+            check_columns(path, 1, rows.fieldnames or (), ("value",))
+            factors = tuple([float(row["value"]) for row in rows])
+        if not sum(factors):
+            raise ScenarioError(f"load {self.name}: {day.file} has no values above 0")
+        return factors
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, f"application {self.config.application}", self._begin)
+        self._sim.call_at(self.config.start, self._cell.when_ready, self.config.application, start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return [] if self.ended <= self.begun else [f"load {self.name}: {self.begun} begun, {self.ended} ended"]
+
+    @property
+    def finished(self) -> bool:
+        """See :class:`~.context.Finite`."""
+        return self._is_over and self.begun == self.ended
+
+    @property
+    def _is_over(self) -> bool:
+        return self.config.stop is not None and self._sim.now >= self.config.stop
+
+    def _tell(self) -> None:
+        self._sim.emit(LoadAccount(self.name, self.begun, self.ended, self._lasted_ns, 0))
+        if self._is_over:
+            self._sim.emit(LoadComplete(self.name))
+
+    # Visits
+
+    def _begin(self) -> None:
+        self._time_ns = self._sim.now
+        self._await_next()
+
+    def _await_next(self) -> None:
+        """Have the next visit begin at its time. Rates are those of pages, of which a visit has several."""
+        mean_ns = SECOND * self.config.visit / self.config.arrival.rate
+        area_ns = -steady.log(1.0 - self._arrivals.uniform()) * mean_ns
+        time_ns = self._curve.after(self._time_ns, area_ns)
+        if time_ns is not None and (self.config.stop is None or time_ns < self.config.stop):
+            self._time_ns = time_ns
+            self._sim.call_at(time_ns, self._arrive)
+
+    def _arrive(self) -> None:
+        self._visits += 1
+        visitor = Visitor(self._draws.integer(self.config.users))
+        views = self._drawn()
+        if self.begun - self.ended >= self.config.max_in_flight:
+            self.dropped += 1
+            reason = f"{self.begun - self.ended} were in flight"
+            self._sim.emit(OperationDropped(self.name, self._visits, "visit", reason))
+        else:
+            self._visit(self._visits, views, 0, visitor)
+        self._await_next()
+
+    def _drawn(self) -> list[_View]:
+        """The pages of a visit."""
+        draws, config, views = self._draws, self.config, []
+        goes_on = 1 - 1 / config.visit
+        while True:
+            page = self._pages[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
+            item = self._chooser.position(draws.uniform(), config.items)
+            if goes_on == 0 or draws.uniform() >= goes_on:
+                views.append(_View(page, item, 0))
+                return views
+            views.append(_View(page, item, config.think.sample(draws)))
+
+    def _visit(self, visit: int, views: list[_View], place: int, visitor: Visitor) -> None:
+        """Ask for a page of a visit, and then for the next one."""
+        view, start_ns = views[place], self._sim.now
+        self.begun += 1
+
+        def ended(error: str, cookie: str) -> None:
+            self.ended += 1
+            self._lasted_ns += self._sim.now - start_ns
+            if place + 1 < len(views):
+                following = Visitor(visitor.user, cookie)
+                self._sim.call_later(view.think_ns, self._visit, visit, views, place + 1, following)
+
+        self._browsers[visit % len(self._browsers)].get(view.page, view.item, visitor, ended)

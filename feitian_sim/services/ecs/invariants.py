@@ -1,0 +1,459 @@
+"""Invariants of instances of ECS: where they run, what is on their disks, and that they run again after faults.
+
+They are judged by what hosts begin and end, by what programs in instances read and write, and by what users ask for. The
+master is never asked.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, Write
+
+_ECS = ("ecs",)
+_LOADS = ("ecs-instances",)
+#: Facts of a program that uses a disk: while they come, the instance runs.
+_ACTIVE = ("ecs.disk_opened", "ecs.disk_written", "ecs.disk_flushed", "ecs.disk_read")
+_NEVER = 1 << 62
+#: Codes of Pangu for a file that another client has opened, or deleted.
+_TAKEN = ("fenced", "no-node")
+#: The error of a request that no master has answered in time.
+_TIMEOUT = "RequestTimeout"
+
+
+def _instance_of(holder: str) -> str:
+    """The instance whose program has this name: ``instance#boot/use``."""
+    return holder.partition("#")[0]
+
+
+class OneBootRuns(Invariant):
+    """EC1: one running boot per instance.
+
+    A host whose process is paused runs nothing. It must end its instances when it goes on, before they do anything.
+    """
+
+    id = "EC1"
+    needs = _ECS
+    surely_with = _LOADS
+    is_built_on = True
+    claim = "at any time at most one boot of an instance runs, on one host"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._there: dict[tuple[str, str, int], Any] = {}
+        self._pauses: Counter[str] = Counter()
+        self._resumed: dict[str, int] = {}
+
+    @property
+    def running(self) -> list[Any]:
+        """The facts with which the boots began that run now."""
+        return [boot for boot in self._there.values() if not self._pauses[boot.host]]
+
+    @on("ecs.boot_began")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        self._there[fact.host, fact.instance, fact.boot] = fact
+        self._judge(now_ns, fact)
+
+    def _judge(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        for other in self.running:
+            if other.instance == fact.instance and other is not fact:
+                text = f"boot {other.boot} of {fact.instance} runs on {other.host}, and boot {fact.boot} on {fact.host}"
+                self.broken(now_ns, text)
+
+    @on("ecs.boot_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self._there.pop((fact.host, fact.instance, fact.boot), None)
+
+    @on("faults.started")
+    def _paused(self, now_ns: int, fact: Any) -> None:
+        role, _, host = fact.target.partition("@")
+        if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
+            self._pauses[host] += 1
+
+    @on("faults.ended")
+    def _goes_on(self, now_ns: int, fact: Any) -> None:
+        role, _, host = fact.target.partition("@")
+        if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
+            self._pauses[host] -= 1
+            self._resumed[host] = now_ns
+
+    @on(*_ACTIVE)
+    def _acted(self, now_ns: int, fact: Any) -> None:
+        for host in [host for host, since_ns in self._resumed.items() if since_ns < now_ns]:
+            del self._resumed[host]
+            for boot in self.running:
+                if boot.host == host:
+                    self._judge(now_ns, boot)
+
+
+class OneHostWrites(Invariant):
+    """EC2: judged by the writes of programs, and by those of hosts to the files of disks."""
+
+    id = "EC2"
+    needs = _ECS
+    surely_with = _LOADS
+    claim = "only the one that has opened a disk last can write to it"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._holders: dict[str, str] = {}
+        self._early: dict[tuple[str, str, int], None] = {}
+
+    @on("ecs.disk_opened", "pangu.blocks_opened")
+    def _opened(self, now_ns: int, fact: Any) -> None:
+        self._holders[fact.path] = fact.holder
+
+    @on("ecs.disk_sent", "pangu.blocks_sent")
+    def _sent(self, now_ns: int, fact: Any) -> None:
+        if self._holders.get(fact.path) == fact.holder:
+            self._early[fact.path, fact.holder, fact.number] = None
+
+    @on("ecs.disk_written", "pangu.blocks_written")
+    def _written(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if self._early.pop((fact.path, fact.holder, fact.number), 0) == 0:
+            self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {self._holders.get(fact.path)} had opened it")
+
+
+class HostsHoldWhatFits(Invariant):
+    """EC3: judged by the boots that run."""
+
+    id = "EC3"
+    needs = _ECS
+    surely_with = _LOADS
+    claim = "the instances on a host never have more than it offers, and those of a group keep its limits"
+
+    def __init__(self, boots: OneBootRuns) -> None:
+        super().__init__()
+        self._boots = boots
+        self._offers: dict[str, Any] = {}
+
+    @on("ecs.host_opened")
+    def _opened(self, now_ns: int, fact: Any) -> None:
+        self._offers[fact.host] = fact
+        self._judge_host(now_ns, fact.host)
+
+    @on("ecs.boot_began")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        self._judge_host(now_ns, fact.host)
+        if not fact.group:
+            return
+        group = [boot.host for boot in self._boots.running if boot.group == fact.group]
+        rack = fact.host.partition("/")[0]
+        for place, most, count in (
+            (fact.host, fact.per_host, group.count(fact.host)),
+            (rack, fact.per_rack, sum([1 for host in group if host.partition("/")[0] == rack])),
+        ):
+            if most and count > most:
+                self.broken(now_ns, f"{count} instances of the group {fact.group} run in {place}, at most {most} may")
+
+    def _judge_host(self, now_ns: int, host: str) -> None:
+        self.evaluated += 1
+        there, offer = [boot for boot in self._boots.running if boot.host == host], self._offers[host]
+        cores, memory_bytes = sum([one.cores for one in there]), sum([one.memory_bytes for one in there])
+        if cores > offer.cores or memory_bytes > offer.memory_bytes:
+            has = f"{cores} virtual processors and {memory_bytes} bytes"
+            self.broken(now_ns, f"instances on {host} have {has}; it offers {offer.cores} and {offer.memory_bytes}")
+
+
+class DisksAreAsWritten(BlocksAreAsWritten):
+    """EC4: PG14 for the disks of instances, by what programs read after boots, moves, snapshots and attachments."""
+
+    id = "EC4"
+    needs = _ECS
+    surely_with = _LOADS
+    is_built_on = False
+    claim = "a block of a disk is the last one written or, after a crash, one that was never flushed"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._copies: dict[str, None] = {}
+
+    def hears(self) -> Any:
+        """The same facts, of programs in place of clients of Pangu."""
+        return {kind.replace("pangu.blocks", "ecs.disk"): hear for kind, hear in super().hears().items()}
+
+    @on("ecs.disk_made")
+    def _made(self, now_ns: int, fact: Any) -> None:
+        if fact.snapshot:
+            self._copies[fact.disk] = None
+
+    @on("pangu.blocks_read")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        if fact.path in self._copies:
+            # EC5 judges what it has at first. From then on it is a disk as any other.
+            blocks = self.files[fact.path].blocks
+            for place, value in enumerate(fact.contents.split(), fact.first):
+                blocks.setdefault(place, [Write(value, 0, 0)])
+        super()._read(now_ns, fact)
+
+
+@dataclass(slots=True)
+class _Version:
+    """A value of a block, with the times at which its write was sent, acknowledged and flushed."""
+
+    value: str
+    holder: str = ""
+    sent_ns: int = 0
+    acknowledged_ns: int = _NEVER
+    flushed_ns: int = _NEVER
+
+
+@dataclass(slots=True)
+class _Copy:
+    """A disk that was made from a snapshot, and when the snapshot may have been taken, by what was read so far."""
+
+    source: str
+    after_ns: int
+    before_ns: int
+    read: dict[int, None] = field(default_factory=dict)
+
+
+class SnapshotsAreOfOneInstant(Invariant):
+    """EC5: judged by the first read of each block of a disk that was made from a snapshot."""
+
+    id = "EC5"
+    needs = _ECS
+    surely_with = _LOADS
+    claim = "a disk from a snapshot has the blocks that its source had at one instant while the snapshot was made"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._versions: dict[str, dict[int, list[_Version]]] = {}
+        self._sent: dict[tuple[str, int], _Version] = {}
+        self._snapshots: dict[str, tuple[str, int, int]] = {}
+        self._copies: dict[str, _Copy] = {}
+        self._crash_ns = -1
+
+    @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
+    def _crashed(self, now_ns: int, fact: Any) -> None:
+        self._crash_ns = now_ns
+
+    @on("ecs.disk_sent")
+    def _begun(self, now_ns: int, fact: Any) -> None:
+        blocks = self._versions.setdefault(fact.path, {})
+        version = self._sent[fact.holder, fact.number] = _Version(fact.contents, fact.holder, now_ns)
+        blocks.setdefault(fact.first, [_Version("(zeros)")]).append(version)
+
+    @on("ecs.disk_written")
+    def _written(self, now_ns: int, fact: Any) -> None:
+        self._sent.pop((fact.holder, fact.number)).acknowledged_ns = now_ns
+
+    @on("ecs.disk_flushed")
+    def _flushed(self, now_ns: int, fact: Any) -> None:
+        for versions in self._versions.get(fact.path, {}).values():
+            for one in versions:
+                if one.holder == fact.holder and one.acknowledged_ns <= fact.began_ns:
+                    one.flushed_ns = min(one.flushed_ns, now_ns)
+
+    @on("ecs.snapshot_taken")
+    def _taken(self, now_ns: int, fact: Any) -> None:
+        self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, now_ns
+
+    @on("ecs.disk_made")
+    def _made(self, now_ns: int, fact: Any) -> None:
+        if fact.snapshot in self._snapshots:
+            self._copies[fact.disk] = _Copy(*self._snapshots[fact.snapshot])
+
+    @on("ecs.disk_read")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        copy = self._copies.get(fact.path)
+        if copy is None or copy.source in self._copies:
+            return
+        for place, value in enumerate(fact.contents.split(), fact.first):
+            if place not in copy.read:
+                copy.read[place] = None
+                self._judge(now_ns, fact.path, copy, place, value)
+
+    def _judge(self, now_ns: int, disk: str, copy: _Copy, place: int, value: str) -> None:
+        self.evaluated += 1
+        versions = self._versions.get(copy.source, {}).get(place, [_Version("(zeros)")])
+        found = [number for number, one in enumerate(versions) if one.value == value]
+        if not found:
+            self.broken(now_ns, f"{disk} has {value} in block {place}, which {copy.source} never had")
+            return
+        copy.after_ns = max(copy.after_ns, versions[found[0]].sent_ns)
+        copy.before_ns = min([copy.before_ns, *(self._certain_ns(one) for one in versions[found[0] + 1 :])])
+        if copy.after_ns > copy.before_ns:
+            text = f"{disk} has {value} in block {place}, which {copy.source} had until {copy.before_ns} ns at most"
+            self.broken(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")
+
+    def _certain_ns(self, version: _Version) -> int:
+        """From when on a write has certainly replaced those before it, also after a crash."""
+        return version.acknowledged_ns if version.acknowledged_ns > self._crash_ns else version.flushed_ns
+
+
+class InstancesInTime(Invariant):
+    """What must happen to instances within a bound, once the core is healed."""
+
+    needs = _LOADS
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._recoverable = recoverable
+        self._healed_ns = config.liveness.after
+        self._bound_ns = config.converge
+
+
+class InstancesRunAgain(InstancesInTime):
+    """EC6: judged by what the programs of instances do. One that has never published anything is not judged."""
+
+    id = "EC6"
+    claim = "with a healthy core, every instance that is to run does so"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__(config, recoverable)
+        # Instances that are to run, and when each was asked for or did anything last.
+        self._wanted: dict[str, int] = {}
+        self._heard: dict[str, None] = {}
+
+    @on("ecs.instance_wanted")
+    def _asked(self, now_ns: int, fact: Any) -> None:
+        if fact.runs:
+            self._wanted[fact.instance] = now_ns
+        else:
+            self._wanted.pop(fact.instance, None)
+
+    @on(*_ACTIVE)
+    def _acted(self, now_ns: int, fact: Any) -> None:
+        instance = _instance_of(fact.holder)
+        self._heard[instance] = None
+        if instance in self._wanted:
+            self.evaluated += now_ns >= self._healed_ns
+            self._wanted[instance] = now_ns
+
+    def settled(self, now_ns: int) -> bool:
+        """All have done something since the core was healed, and a moment ago."""
+        times = [last_ns for instance, last_ns in self._wanted.items() if instance in self._heard]
+        return all(now_ns - last_ns < self._bound_ns // 8 and last_ns > self._healed_ns for last_ns in times)
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the instances that are to run."""
+        for instance, last_ns in self._wanted.items():
+            silent_ns = now_ns - max(last_ns, self._healed_ns)
+            is_late = instance in self._heard and silent_ns >= self._bound_ns
+            if is_late and not self._recoverable.why_not():
+                self.broken(now_ns, f"{instance} is to run, and has done nothing for {silent_ns / 1e9:.1f} s")
+
+
+class InstanceRequestsEnd(InstancesInTime):
+    """EC7: judged by the clients of ECS."""
+
+    id = "EC7"
+    claim = "with a healthy core, every request for an instance ends: migrations, stops and snapshots too"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__(config, recoverable)
+        self._open: dict[tuple[str, str, int], int] = {}
+
+    @on("ecs.operation_began")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        key = fact.client, fact.op, now_ns
+        self._open[key] = self._open.get(key, 0) + 1
+
+    @on("ecs.operation")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        key = fact.client, fact.op, fact.start_ns
+        self._open[key] -= 1
+        if not self._open[key]:
+            del self._open[key]
+        if fact.start_ns < self._healed_ns + self._bound_ns:
+            return
+        self.evaluated += 1
+        if fact.error == _TIMEOUT and not self._recoverable.why_not():
+            self.broken(now_ns, f"{fact.op} of {fact.client}, begun in a healthy core, was not answered in time")
+
+    def settled(self, now_ns: int) -> bool:
+        """None is open that began before the core was healed."""
+        return next(self._late(now_ns, 0), None) is None
+
+    def _late(self, now_ns: int, bound_ns: int) -> Iterator[tuple[str, str, int]]:
+        """Open requests that have had more than the bound in a healthy core."""
+        return (key for key in self._open if key[2] < now_ns - bound_ns and self._healed_ns <= now_ns - bound_ns)
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the requests that are open."""
+        for client, op, start_ns in self._late(now_ns, self._bound_ns):
+            if not self._recoverable.why_not():
+                waited_s = (now_ns - max(start_ns, self._healed_ns)) / 1e9
+                self.broken(now_ns, f"{op} of {client} has waited {waited_s:.1f} s in a healthy core")
+
+
+class PlacesAreGivenBack(Invariant):
+    """EC8: judged by the books of the active master."""
+
+    id = "EC8"
+    needs = _ECS
+    claim = "what an instance takes of a host is given back when it has ended there, or does not come"
+    when: ClassVar[When] = "end"
+
+    @on("ecs.host_told")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if fact.placed != fact.needed:
+            text = f"{fact.placed} have places on {fact.host}; to run or to move there are {fact.needed or 'none'}"
+            self.broken(now_ns, text)
+
+
+class BootsAreInTheLog(Invariant):
+    """EC9: judged by what Pangu has acknowledged to the master. The next master knows nothing else."""
+
+    id = "EC9"
+    needs = _ECS
+    surely_with = _LOADS
+    claim = "an instance runs only as the boot, and on the host, that the master's log has"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._recorded: dict[tuple[str, int, str], None] = {}
+
+    @on("ecs.instance_recorded")
+    def _kept(self, now_ns: int, fact: Any) -> None:
+        self._recorded[fact.instance, fact.boot, fact.host] = None
+
+    @on("ecs.boot_began")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+        if (fact.instance, fact.boot, fact.host) not in self._recorded:
+            self.broken(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")
+
+
+class DisksStay(Invariant):
+    """EC10: judged by the refusals of Pangu. That it does not answer, or is full, is no fault of ECS."""
+
+    id = "EC10"
+    needs = _LOADS
+    claim = "nobody opens or deletes the files of a disk that an instance still uses"
+
+    @on("ecs.disk_read", "ecs.disk_written")
+    def _used(self, now_ns: int, fact: Any) -> None:
+        self.evaluated += 1
+
+    @on("ecs.disk_failed")
+    def _failed(self, now_ns: int, fact: Any) -> None:
+        if fact.code in _TAKEN:
+            self.broken(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
+
+
+def instance_invariants() -> list[Invariant]:
+    """All that always hold."""
+    boots = OneBootRuns()
+    return [
+        boots,
+        OneHostWrites(),
+        HostsHoldWhatFits(boots),
+        DisksAreAsWritten(),
+        SnapshotsAreOfOneInstant(),
+        PlacesAreGivenBack(),
+        BootsAreInTheLog(),
+        DisksStay(),
+    ]

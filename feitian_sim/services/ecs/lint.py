@@ -1,0 +1,150 @@
+"""Checks of the section ``ecs``: there are as many hosts, images fit on disks, and hosts have room for what loads ask."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from feitian_sim.fuxi.resources import MILLICORES
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
+
+_HOSTS = ("ecs", "hosts")
+
+
+def hosts_are_machines(draft: Draft) -> Iterator[Problem]:
+    """Each host has a machine of its own, which offers its resources."""
+    ecs, fuxi, cluster = draft.scenario.ecs, draft.scenario.fuxi, draft.scenario.cluster
+    if ecs is None or fuxi is None or not draft.sound((*_HOSTS,), ("fuxi",), ("cluster",)):
+        return
+    count, machines = ecs.hosts.count or 1, cluster.server_count
+    if count > machines:
+        message = f"each host is a machine, and the cluster has {machines}: ask for {machines} at most"
+        yield draft.problem((*_HOSTS, "count"), message)
+        return
+    resources, wanted = fuxi.in_cluster(cluster).resources, ecs.hosts.resources_in(cluster)
+    try:
+        needed = resources.dimensions.vector(wanted.amounts())
+    except KeyError:
+        # service_workers_fit_a_machine reports the resource that the cell does not have.
+        return
+    offered = [(kind.count, resources.capacity(kind.machine)) for kind in cluster.kinds]
+    fit = sum(many for many, has in offered if all(have >= want for have, want in zip(has, needed, strict=True)))
+    if fit < count:
+        cores, memory_bytes = max((has[0], has[1]) for _, has in offered)
+        message = (
+            f"{f'only {fit} machines offer' if fit else 'no machine offers'} a host {wanted.cpu:g} cores and "
+            f"{rounded_size(wanted.memory)}; the largest has {cores // MILLICORES} and {rounded_size(memory_bytes)}"
+        )
+        yield draft.problem((*_HOSTS, "resources" if fit == 0 else "count"), message)
+
+
+def images_fit_on_disks(draft: Draft) -> Iterator[Problem]:
+    """System disks hold their images."""
+    ecs = draft.scenario.ecs
+    if ecs is None or not draft.sound(("ecs",)):
+        return
+    for name, image in ecs.images.items():
+        if image.size > ecs.system_disk:
+            message = (
+                f"the image {name} has {rounded_size(image.size)}, and the disks from which instances boot "
+                f"{rounded_size(ecs.system_disk)}: make ecs.system_disk as large"
+            )
+            yield draft.problem(("ecs", "images", name, "size"), message)
+
+
+def instances_are_possible(draft: Draft) -> Iterator[Problem]:
+    """The flavours and images that loads ask for are there, and a host can bear an instance of each flavour."""
+    ecs = draft.scenario.ecs
+    if ecs is None or not draft.sound(("ecs",), ("cluster",)):
+        return
+    for path, load in draft.items("load"):
+        if isinstance(load, InstancesLoad | InstanceTraceLoad) and load.image not in ecs.images:
+            yield draft.problem((*path, "image"), f"there is no image {load.image!r}{suggestion(load.image, ecs.images)}")
+        for name in load.flavours if isinstance(load, InstancesLoad) else ():
+            flavour, key = ecs.flavours.get(name), (*path, "flavours", name)
+            if flavour is None:
+                message = f"there is no flavour {name!r}{suggestion(name, ecs.flavours)}"
+                yield draft.problem(key, message, at_key=True)
+            elif message := _misfit(draft, name):
+                yield draft.problem(key, message, at_key=True)
+
+
+def service_instances_fit_a_host(draft: Draft) -> Iterator[Problem]:
+    """A host has room for a member of each database, and for an instance of each application."""
+    for path, _, flavour, count in _service_instances(draft):
+        if count and (message := _misfit(draft, flavour)):
+            yield draft.problem(path, message)
+
+
+def instances_have_quota_and_room(draft: Draft) -> Iterator[Problem]:
+    """Warning: ECS will reject instances that databases, applications or loads need, for lack of quota or of hosts."""
+    ecs = draft.scenario.ecs
+    if ecs is None:
+        return
+    hosts = ecs.hosts.count or draft.scenario.cluster.server_count
+    host_cores, host_bytes = _host_size(draft)
+    instances: Counter[str] = Counter()
+    cores: Counter[str] = Counter()
+    memory_bytes = 0
+    for path, user, name, count in _service_instances(draft):
+        instances[user] += count
+        cores[user] += count * ecs.flavours[name].cores
+        memory_bytes += count * ecs.flavours[name].memory
+        if message := _over_quota(ecs, instances[user], cores[user]):
+            yield draft.problem(path, f"not all instances can start: {user} needs {message}")
+        elif cores.total() > hosts * host_cores or memory_bytes > hosts * host_bytes:
+            yield draft.problem(
+                path,
+                f"not all instances can start: with those before them they need {cores.total()} virtual processors and "
+                f"{rounded_size(memory_bytes)}, and ecs.hosts have {hosts * host_cores} and "
+                f"{rounded_size(hosts * host_bytes)}",
+            )
+    for path, load in draft.items("load"):
+        for name in load.flavours if isinstance(load, InstancesLoad) else ():
+            if message := _over_quota(ecs, 1, ecs.flavours[name].cores):
+                yield draft.problem((*path, "flavours", name), f"no {name} can start: it needs {message}", at_key=True)
+
+
+def _over_quota(ecs: EcsConfig, instances: int, cores: int) -> str:
+    if instances > ecs.quota.instances:
+        return f"a quota of {instances}, and ecs.quota.instances is {ecs.quota.instances}"
+    return f"a quota of {cores}, and ecs.quota.cores is {ecs.quota.cores}" if cores > ecs.quota.cores else ""
+
+
+def _service_instances(draft: Draft) -> Iterator[tuple[KeyPath, str, str, int]]:
+    """The initial instances of each database and application: key path, user, flavour and count."""
+    scenario = draft.scenario
+    if scenario.ecs is None or not draft.sound(("ecs",), ("cluster",), ("rds",), ("ace",)):
+        return
+    for number, database in enumerate(scenario.rds.databases if scenario.rds is not None else ()):
+        if flavour := database.flavour_in(scenario.ecs.flavours):
+            key = "cores" if database.flavour is None else "flavour"
+            yield ("rds", "databases", number, key), "rds", flavour, len(database.members)
+    for number, application in enumerate(scenario.ace.applications if scenario.ace is not None else ()):
+        if application.flavour in scenario.ecs.flavours:
+            yield ("ace", "applications", number, "flavour"), "ace", application.flavour, application.instances
+
+
+def _host_size(draft: Draft) -> tuple[int, int]:
+    """The virtual processors and the bytes of memory of a host."""
+    ecs = draft.scenario.ecs
+    assert ecs is not None
+    host = ecs.hosts.resources_in(draft.scenario.cluster).amounts()
+    return int(host["cpu"] * ecs.hosts.oversubscription) // MILLICORES, host["memory"]
+
+
+def _misfit(draft: Draft, name: str) -> str:
+    """Why no host has room for an instance of this flavour; empty if a host has."""
+    assert draft.scenario.ecs is not None
+    flavour, (cores, memory_bytes) = draft.scenario.ecs.flavours[name], _host_size(draft)
+    if flavour.cores <= cores and flavour.memory <= memory_bytes:
+        return ""
+    return (
+        f"no host can bear {name}, with {flavour.cores} virtual processors and {rounded_size(flavour.memory)}: a host "
+        f"has {cores} and {rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
+        "machine)"
+    )

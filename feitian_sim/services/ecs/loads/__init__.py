@@ -1,0 +1,1 @@
+"""Loads of ECS: instance life cycles, VM traces, and bin packing."""

@@ -1,0 +1,236 @@
+"""Load of instances of ECS: each is made, changed now and then, and deleted at the end of its life."""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Generator
+from itertools import accumulate
+from typing import Any
+
+from feitian_sim.fuxi.loads.jobs import tell_account
+from feitian_sim.fuxi.resources import MILLICORES
+from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Stream
+from feitian_sim.services.ecs.client import InstanceClient
+from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, EcsError
+from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
+from feitian_sim.services.ecs.placement import PlacementGroup
+from feitian_sim.services.ecs.records import Instance
+from feitian_sim.services.ecs.wiring import EcsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.trace_span import AFTER_THE_END
+from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
+
+Steps = Generator[Any, Any, None]
+_GIB = 1 << 30
+#: Pause of a client without ``think`` for whose instance there is no room or quota. Source: own assumption.
+_REFUSED_NS = SECOND
+
+
+class InstanceUsers:
+    """One load: one client process for each user, that makes all its instances."""
+
+    def __init__(self, config: InstancesLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._context = context
+        self._sim = context.sim
+        self._cell = context.cell(EcsCell)
+        if config.program not in self._cell.programs:
+            known = ", ".join(self._cell.programs)
+            raise ScenarioError(f"load {self.name}: there is no program {config.program!r} (allowed: {known})")
+        self._flavours = self._cell.config.flavours
+        self._names = tuple(config.flavours)
+        self._ends = tuple(accumulate(config.flavours.values()))
+        self._client: InstanceClient = self._cell.client(
+            context.client_machine(0), config.user, name=f"{config.user}.{self.name}", load=self.name
+        )
+        rule = config.per_host, config.per_rack, config.spread
+        self._group = PlacementGroup(self.name, *rule) if any(rule) else None
+        self._changes = [(name, of) for name, of in config.changes.model_dump().items() if of]
+        # Data disks of each instance, and those that no instance has.
+        self._disks: dict[str, list[str]] = {}
+        self._free: list[str] = []
+        self._pace = Pace.of(context, self.name, self._begin, config)
+        self._sim.final_probes.append(self._pace.tell_account)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, "ECS", self._pace.start)
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    def _begin(self, number: int, ended: Ended) -> None:
+        """Make an instance. What happens to it is drawn by its own stream."""
+        draws = self._context.stream(self.name, f"instance-{self._pace.begun}", "life")
+        self._sim.process(self._live(draws, ended))
+
+    def _live(self, draws: Stream, ended: Ended) -> Steps:
+        config, client = self.config, self._client
+        flavour = self._names[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
+        lifetime_ns = config.lifetime.sample(draws)
+        size = self._flavours[flavour]
+        settings = config.settings(size.cores, size.memory) if config.program == "load" else None
+        try:
+            name = yield from client.run(
+                flavour, image=config.image, program=config.program, settings=settings, group=self._group
+            )
+        except EcsError as error:
+            if error.code in (NO_STOCK, QUOTA) and config.arrival is None and config.think is None:
+                yield self._sim.timeout(_REFUSED_NS)
+            ended(False)
+            return
+        until_ns = self._sim.now + lifetime_ns
+        disks = self._disks[name] = []
+        while self._changes:
+            pause_ns = config.change_every.sample(draws)
+            if self._sim.now + pause_ns >= until_ns:
+                break
+            yield self._sim.timeout(pause_ns)
+            try:
+                yield from self._change(name, disks, draws)
+            except EcsError:
+                # It is in the account of errors. The instance goes on.
+                continue
+        yield self._sim.timeout(max(0, until_ns - self._sim.now))
+        del self._disks[name]
+        try:
+            yield from client.change(name, "delete")
+        except EcsError:
+            ended(False)
+        else:
+            self._free += disks
+            ended(True)
+
+    def _change(self, name: str, disks: list[str], draws: Stream) -> Steps:
+        client, ends = self._client, tuple(accumulate(of for _, of in self._changes))
+        change = self._changes[bisect_right(ends, draws.uniform() * ends[-1], hi=len(ends) - 1)][0]
+        if change == "reboot":
+            yield from client.change(name, "reboot")
+        elif change == "migrate":
+            yield from client.migrate(name)
+        elif change in ("snapshot", "copy_disk"):
+            instance, _ = yield from client.describe(name)
+            if isinstance(instance, Instance):
+                snapshot = yield from client.snapshot(instance.disks[0][1])
+                if change == "copy_disk":
+                    yield from self._attach((yield from client.create_disk(0, snapshot)), name, disks)
+                yield from client.delete_snapshot(snapshot)
+        elif change == "disk" and disks:
+            disk = disks.pop(0)
+            yield from client.detach(disk)
+            heir = next((one for one in self._disks if one != name), name)
+            yield from self._attach(disk, heir, self._disks[heir])
+        elif change == "disk":
+            disk = self._free.pop(0) if self._free else (yield from client.create_disk(_GIB))
+            yield from self._attach(disk, name, disks)
+        else:
+            yield from client.change(name, "stop")
+            try:
+                if change == "resize":
+                    yield from client.resize(name, draws.choice(self._names))
+            finally:
+                yield from client.change(name, "start")
+
+    def _attach(self, disk: str, name: str, disks: list[str]) -> Steps:
+        disks.append(disk)
+        yield from self._client.attach(disk, name)
+
+
+class InstanceTrace:
+    """Replay of one trace of instances."""
+
+    def __init__(self, config: InstanceTraceLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self._begun = self._ended = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim = context.sim
+        self._cell = context.cell(EcsCell)
+        selection = Selection(config.window_start, sample=config.sample, limit=config.limit)
+        path = context.data_file(config.file)
+        reading = read_requests(config.format, path, selection, keep_going=config.on_bad_row == "drop")
+        self._account = account = reading.account
+        end_ns = context.duration_ns
+        self._arrivals: list[tuple[InstanceRequest, str]] = []
+        for request in reading.requests:
+            flavour = self._flavour_of(request)
+            if end_ns is not None and config.start + self._scaled(request.arrive_ns) >= end_ns:
+                account.unkeep(request.rows, 0, 1, 0, AFTER_THE_END)
+            elif request.gpu_thousandths:
+                account.unkeep(request.rows, 0, 1, 0, "it wants a GPU, which no flavour has")
+            elif not flavour:
+                account.unkeep(request.rows, 0, 1, 0, "larger than any flavour")
+            else:
+                self._arrivals.append((request, flavour))
+        if not self._arrivals:
+            reasons = ", ".join(f"{count} {why}" for why, count in sorted(account.dropped.items()))
+            raise ScenarioError(f"load {self.name}: no instance of {config.file} comes in this run ({reasons})")
+        self._client: InstanceClient = self._cell.client(
+            context.client_machine(0), config.user, name=f"{config.user}.{self.name}", load=self.name
+        )
+
+    def _scaled(self, time_ns: int) -> int:
+        return round(time_ns * self.config.time_scale)
+
+    def _flavour_of(self, request: InstanceRequest) -> str:
+        """The smallest flavour that an instance fits into; empty if there is none."""
+        fitting = [
+            (flavour.cores, flavour.memory, name)
+            for name, flavour in self._cell.config.flavours.items()
+            if flavour.cores * MILLICORES >= request.millicores and flavour.memory >= request.memory_bytes
+        ]
+        return min(fitting)[2] if fitting else ""
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        tell_account(self._sim, self.name, self._account)
+        start = awaiting(self._sim, self.name, "ECS", lambda: self._next(0, self._sim.now))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
+
+    def _next(self, number: int, start_ns: int) -> None:
+        """Wait for the next arrival: only one is in the queue of events."""
+        if number < len(self._arrivals):
+            arrive_ns = start_ns + self._scaled(self._arrivals[number][0].arrive_ns)
+            self._sim.call_at(arrive_ns, self._arrive, number, start_ns)
+        else:
+            self._sim.final_probes.append(lambda: self._sim.emit(LoadComplete(self.name)))
+
+    def _arrive(self, number: int, start_ns: int) -> None:
+        self._begun += 1
+        self._sim.process(self._live(*self._arrivals[number]))
+        self._next(number + 1, start_ns)
+
+    def _live(self, request: InstanceRequest, flavour: str) -> Steps:
+        config, until_ns = self.config, self._sim.now + self._scaled(request.lifetime_ns or 0)
+        if request.demand:
+            settings: dict[str, Any] = {"demand": [(self._scaled(after), cores) for after, cores in request.demand]}
+        else:
+            settings = {"cores": round(request.millicores / MILLICORES * config.cores_busy, 3)}
+        group = PlacementGroup(request.group, request.at_most_per_host) if request.at_most_per_host else None
+        try:
+            name = yield from self._client.run(
+                flavour, image=config.image, program="load", settings=settings, group=group
+            )
+            if request.lifetime_ns is not None:
+                yield self._sim.timeout(max(0, until_ns - self._sim.now))
+                yield from self._client.change(name, "delete")
+        except EcsError:
+            # It is in the account of errors.
+            pass
+        self._ended += 1
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return [] if self._account.balanced() else [f"load {self.name}: rows of the trace are not accounted for"]

@@ -1,0 +1,154 @@
+"""``instance-packing`` load: a trace's requests for instances are placed on hosts, one by one.
+
+No service takes part, and no simulated time passes: only the decisions are made that the master of ECS would make.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from heapq import heappop, heappush
+
+from feitian_sim.fuxi.job.program import key_of
+from feitian_sim.fuxi.resources import MILLICORES
+from feitian_sim.hardware.config import MachineConfig
+from feitian_sim.hardware.machine_list import read_machines
+from feitian_sim.kernel import LoadComplete, Stream
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
+from feitian_sim.services.ecs.loads.packing_facts import HostsPacked
+from feitian_sim.services.ecs.placement import (
+    Capacity,
+    HostTable,
+    Need,
+    Placed,
+    PlacementGroup,
+    Placer,
+    policy_from,
+    stranded,
+)
+from feitian_sim.services.ecs.placement.hosts import CPU, GPU, MEMORY
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.traces import InstanceRequest, read_requests
+
+
+class InstancePacking:
+    """One replay; it tells how full the hosts are each time that another tenth of the cluster was asked for."""
+
+    def __init__(self, config: PackingLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self.placed = 0
+        self.refused = 0
+        # Instances on each host, hosts with instances, and the most there were.
+        self._instances: list[int] = []
+        self._used = self._most_used = 0
+        # What will leave: when, a number, and what it has taken.
+        self._leaving: list[tuple[int, int, Placed]] = []
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim = context.sim
+        path = context.data_file(config.file)
+        self._requests = read_requests(config.format, path, keep_going=config.on_bad_row == "drop").requests
+        own = context.programs.get(key_of(config.policy))
+        self._hosts = HostTable(config.oversubscription, context.stream(self.name, "placer", "ties"))
+        if config.hosts is None:
+            hosts = [(machine.name, machine.rack_name, machine.config) for machine in context.datacenter.machines]
+        else:
+            listed = read_machines(context.data_file(config.hosts), context.datacenter.config.machine)
+            hosts = [(host.label or f"host-{number}", "", host.machine) for number, host in enumerate(listed)]
+        # Names may follow the position in the list. Hosts of one capacity are interchangeable, so that is the identity.
+        counts: Counter[str] = Counter()
+        for name, rack, machine_config in hosts:
+            capacity = _capacity(machine_config)
+            kind = f"{capacity.millicores}/{capacity.memory_bytes}/{capacity.gpus}/{capacity.gpu_model}"
+            counts[kind] += 1
+            self._hosts.add(name, rack, capacity, identity=f"{kind}#{counts[kind]}")
+        self._instances = [0] * len(self._hosts)
+        self._placer = Placer(
+            self._hosts,
+            own if own is not None else policy_from(config.policy),
+            context.stream(self.name, "placer", "choice"),
+        )
+        self._draws = context.stream(self.name, "requests", "draw")
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._run)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        there = sum(self._instances)
+        return [] if there <= self.placed else [f"load {self.name}: {there} instances are there, of {self.placed}"]
+
+    def _run(self) -> None:
+        config, hosts = self.config, self._hosts
+        row = GPU if hosts.capacity[GPU].any() else CPU
+        whole = max(1, int(hosts.capacity[row].sum()))
+        self._placer.expect(Counter(map(need_of, self._requests)))
+        requests = iter(self._requests)
+        if config.ask is not None:
+            requests = _endless(self._requests, self._draws, is_shuffled=config.order == "shuffled")
+        asked = tenths = 0
+        for request in requests:
+            need = need_of(request)
+            self._place(request, need)
+            asked += need.gpu_thousandths if row == GPU else need.millicores
+            if 10 * asked >= (tenths + 1) * whole:
+                tenths = 10 * asked // whole
+                self._tell(10 * tenths)
+            if config.ask is not None and asked >= config.ask * whole:
+                break
+        self._tell(100 * asked // whole, is_end=True)
+        self._sim.emit(LoadComplete(self.name))
+
+    def _place(self, request: InstanceRequest, need: Need) -> None:
+        """Free what has left until the request arrives, and place it."""
+        leaving = self._leaving
+        while leaving and leaving[0][0] <= request.arrive_ns:
+            placed = heappop(leaving)[2]
+            self._placer.free(placed)
+            self._instances[placed.host] -= 1
+            self._used -= not self._instances[placed.host]
+        group = PlacementGroup(request.group, request.at_most_per_host) if request.at_most_per_host else None
+        found = self._placer.place(need, group)
+        if found is None:
+            self.refused += 1
+            return
+        self.placed += 1
+        self._used += not self._instances[found.host]
+        self._instances[found.host] += 1
+        self._most_used = max(self._most_used, self._used)
+        if self.config.ask is None and request.lifetime_ns is not None:
+            heappush(leaving, (request.arrive_ns + request.lifetime_ns, self.placed, found))
+
+    def _tell(self, asked_percent: int, *, is_end: bool = False) -> None:
+        hosts = self._hosts
+        capacity = hosts.capacity.sum(axis=1).tolist()
+        sold = (hosts.capacity - hosts.free).sum(axis=1).tolist()
+        self._sim.emit(
+            HostsPacked(
+                self.name, asked_percent, is_end, self.placed, self.refused, len(hosts), self._used, self._most_used,
+                capacity[CPU], sold[CPU], capacity[MEMORY], sold[MEMORY], capacity[GPU], sold[GPU], *stranded(hosts),
+            )
+        )  # fmt: skip
+
+
+def _capacity(machine: MachineConfig) -> Capacity:
+    return Capacity(machine.cores * MILLICORES, machine.memory, machine.gpus or 0, machine.gpu or "")
+
+
+def need_of(request: InstanceRequest) -> Need:
+    """What the requested instance takes of its host."""
+    return Need(request.millicores, request.memory_bytes, request.gpu_thousandths, request.gpu_models)
+
+
+def _endless(requests: Sequence[InstanceRequest], draws: Stream, *, is_shuffled: bool) -> Iterator[InstanceRequest]:
+    """Each request once, then others drawn from them without end."""
+    if is_shuffled:
+        yield from (requests[place] for place in draws.child("order").permutation(len(requests)).tolist())
+    else:
+        yield from requests
+    while True:
+        yield draws.choice(requests)

@@ -1,0 +1,52 @@
+"""Checks of the section ``odps``: quota groups of projects, and the projects, tables and SQL of loads."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+from feitian_sim.runtime.lint import Problem, suggestion
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+
+
+def projects_have_groups(draft: Draft) -> Iterator[Problem]:
+    """Each project runs its queries in a quota group that Fuxi has."""
+    odps, fuxi = draft.scenario.odps, draft.scenario.fuxi
+    if odps is None or fuxi is None or not draft.sound(("odps",), ("fuxi",)):
+        return
+    groups = [group.name for group in fuxi.schedule.groups]
+    for name, project in odps.projects.items():
+        if project.group and project.group not in groups:
+            message = f"there is no quota group {project.group!r}{suggestion(project.group, groups)}"
+            yield draft.problem(("odps", "projects", name, "group"), message)
+
+
+def statements_compile(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+    """Warning: a statement of a load does not compile. The run continues, and only that statement fails."""
+    if any(isinstance(load, OdpsQueriesLoad) for _, load in draft.items("load")):
+        # Importing the SQL compiler takes about half a second, which other scenarios should not pay.
+        from feitian_sim.services.odps.sql_lint import lint_statements
+
+        yield from lint_statements(draft, base_dir, data_dirs)
+
+
+def loads_have_projects(draft: Draft) -> Iterator[Problem]:
+    """Each load of queries names a project, and asks for answers only where rows are known."""
+    odps = draft.scenario.odps
+    if odps is None or not draft.sound(("odps",)):
+        return
+    for path, load in draft.items("load"):
+        if not isinstance(load, OdpsQueriesLoad):
+            continue
+        if load.project not in odps.projects:
+            message = f"there is no project {load.project!r}{suggestion(load.project, odps.projects)}"
+            yield draft.problem((*path, "project"), message)
+            continue
+        without = [one.name for one in odps.tables if one.project == load.project and one.file is None]
+        if load.answers and without:
+            message = (
+                f"of {', '.join(without)} only statistics are known, so queries have no answer: give the table a file, "
+                "or leave answers out"
+            )
+            yield draft.problem((*path, "answers"), message)

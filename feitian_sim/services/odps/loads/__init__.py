@@ -1,0 +1,1 @@
+"""Loads of ODPS: SQL statements."""

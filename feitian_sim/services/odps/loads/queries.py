@@ -1,0 +1,136 @@
+"""Load of ODPS: clients that run statements of SQL, and keep the first answer of each."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Generator, Iterator
+from typing import Any
+
+from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.kernel.data_files import open_text
+from feitian_sim.services.odps.errors import OdpsError
+from feitian_sim.services.odps.facts import AnswerRead, SetupStatement
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+from feitian_sim.services.odps.rows import as_csv
+from feitian_sim.services.odps.sql import SqlError
+from feitian_sim.services.odps.sql.statements import tokens_of
+from feitian_sim.services.odps.wiring import OdpsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
+
+_USER = "odps-queries"
+_NAME = re.compile(r"--\s*name:\s*(\S+)")
+
+
+def statements_of(text: str) -> Iterator[tuple[str, str]]:
+    """The statements of a script, each with its name: that of the comment before it, else its number.
+
+    Raises SqlError for a text, name or comment that has no end.
+    """
+    begin = number = 0
+    ends = [token.start for token in tokens_of(text) if token.token_type.name == "SEMICOLON"]
+    for end in (*ends, len(text)):
+        piece, begin = text[begin:end], end + 1
+        if tokens_of(piece):
+            number += 1
+            named = _NAME.search(piece)
+            yield named.group(1) if named else str(number), piece.strip()
+
+
+def _is_setup(text: str) -> bool:
+    """Whether a statement creates a table without running a query."""
+    try:
+        words = [token.token_type.name for token in tokens_of(text)]
+    except SqlError:
+        return False
+    return words[:1] == ["CREATE"] and "SELECT" not in words
+
+
+class QueryClients:
+    """One load: its clients, and the statements that they share."""
+
+    def __init__(self, config: OdpsQueriesLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        # Where the statements of a file begin, as words for their errors.
+        self._places: dict[str, str] = {}
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._sim: Simulation = context.sim
+        self._cell = context.cell(OdpsCell)
+        self._statements = list(config.queries.items()) if config.file is None else self._read(context, config.file)
+        for name, text in self._statements:
+            if _is_setup(text):
+                self._sim.emit(SetupStatement(self.name, name))
+        self._draws = context.stream(self.name, "statements", "choice")
+        workers = config.client_count(len(context.datacenter.machines)) or 1
+        self._clients = [
+            self._cell.client_of(endpoint, config.project, _USER, f"{self.name}-{number}", self.name)
+            for number, endpoint in enumerate(context.endpoints(self.name, min(workers, 16), _USER))
+        ]
+        self._wants_rows = self._cell.has_rows(config.project) if config.answers is None else config.answers
+        # Statements whose answer is kept already.
+        self._kept: dict[str, None] = {}
+        self._number = 0
+        self._pace = Pace.of(context, self.name, self._begin, config)
+
+    def _read(self, context: LoadContext, file: str) -> list[tuple[str, str]]:
+        try:
+            with open_text(context.data_file(file)) as opened:
+                script = opened.read()
+            found = list(statements_of(script))
+        except SqlError as error:
+            raise ScenarioError(f"load {self.name}: {file}: {error}") from None
+        except UnicodeDecodeError:
+            raise ScenarioError(f"load {self.name}: {file} is not in UTF-8; save it in that encoding") from None
+        names = [name for name, _ in found]
+        begin = 0
+        for name, text in found:
+            begin = script.index(text, begin)
+            line = script.count("\n", 0, begin) + 1
+            self._places[name] = f" (line 1 of the statement is line {line} of {file})"
+            begin += len(text)
+        for name in self.config.only:
+            if name not in names:
+                raise ScenarioError(f"load {self.name}: {file} has no statement {name} (it has {', '.join(names)})")
+        wanted = [one for one in found if not self.config.only or one[0] in self.config.only]
+        if not wanted:
+            raise ScenarioError(f"load {self.name}: {file} has no statement")
+        return wanted
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, "ODPS", self._pace.start)
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        if self.config.order == "in-turn":
+            number, self._number = self._number, self._number + 1
+        else:
+            number = self._draws.integer(len(self._statements))
+        name, text = self._statements[number % len(self._statements)]
+        self._sim.process(self._run(worker, name, text, ended))
+
+    def _run(self, worker: int, name: str, text: str, ended: Ended) -> Generator[Any, Any, None]:
+        client = self._clients[worker % len(self._clients)]
+        try:
+            answer = yield from client.run(text, name=name, wants_rows=self._wants_rows)
+        except OdpsError as error:
+            self._keep(name, 0, f"{error}{self._places.get(name, '')}\n")
+            ended(False)
+            return
+        if answer.table is not None:
+            self._keep(name, answer.table.num_rows, as_csv(answer.table.slice(0, self.config.keep)))
+        ended(True)
+
+    def _keep(self, name: str, rows: int, text: str) -> None:
+        if name not in self._kept and self.config.keep:
+            self._kept[name] = None
+            self._sim.emit(AnswerRead(self.name, name, rows, text))

@@ -1,0 +1,149 @@
+"""Compiles the SQL of a scenario before the run, against its tables and those that earlier statements create."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from functools import lru_cache, partial
+from itertools import groupby
+from pathlib import Path
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel.data_files import find_data_file, open_text
+from feitian_sim.runtime.lint import KeyPath, Position, Problem, dotted
+from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.services.odps import errors
+from feitian_sim.services.odps.config import PROGRAM_STATEMENT
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+from feitian_sim.services.odps.loads.queries import statements_of
+from feitian_sim.services.odps.sql import SqlError, Statement, Tables, TableSchema, compile_statement
+from feitian_sim.services.odps.sql.errors import suggestion
+from feitian_sim.services.odps.sql.statements import CreateTable, DropTable, SetFlag
+from feitian_sim.services.odps.tables import first_schema
+
+
+@dataclass(frozen=True, slots=True)
+class _Source:
+    """A statement of a load. ``position``: of its YAML value, or of its first character in a SQL file."""
+
+    name: str
+    text: str
+    key: KeyPath
+    position: Position
+    in_sql_file: bool = False
+
+    def problem(self, error: SqlError) -> Problem:
+        """The warning that the statement will fail."""
+        position, detail = self.position, str(error)
+        if self.in_sql_file and error.line:
+            column = error.column + (position.column - 1 if error.line == 1 else 0)
+            position, detail = replace(position, line=position.line + error.line - 1, column=column), error.message
+        key = dotted(self.key)
+        return Problem(position, f"{key}: statement {self.name} will fail: {error.code}: {detail}", key)
+
+
+def lint_statements(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+    """A warning for each statement that will fail or has no effect, and for each file that cannot be read."""
+    odps = draft.scenario.odps
+    if odps is None:
+        return
+    data_file = partial(find_data_file, base_dir=base_dir, data_dirs=data_dirs)
+    loads = [(path, load) for path, load in draft.items("load") if isinstance(load, OdpsQueriesLoad)]
+    for project in dict.fromkeys(load.project for _, load in loads):
+        tables: dict[str, TableSchema] = {}
+        for index, table in enumerate(odps.tables):
+            try:
+                if table.project == project:
+                    tables[table.name.lower()] = first_schema(table, data_file)
+            except ScenarioError as error:
+                yield draft.problem(("odps", "tables", index), f"{error}; the SQL of project {project} was not checked")
+                break
+        else:
+            own = sorted((item for item in loads if item[1].project == project), key=lambda item: item[1].start)
+            for _, group in groupby(own, key=lambda item: item[1].start):
+                yield from _lint_loads(draft, list(group), tables, data_file)
+
+
+def _lint_loads(
+    draft: Draft,
+    loads: Sequence[tuple[KeyPath, OdpsQueriesLoad]],
+    tables: dict[str, TableSchema],
+    data_file: Callable[[str], Path],
+) -> Iterator[Problem]:
+    """Check loads that start at the same time, and update ``tables``.
+
+    The order of statements is known only for a single load that runs them in turn. Otherwise a statement may use any
+    table that another one creates, and no table counts as dropped.
+    """
+    pending: list[_Source] = []
+    for path, load in loads:
+        try:
+            pending += _sources(draft, path, load, data_file)
+        except (ScenarioError, SqlError, UnicodeDecodeError) as error:
+            yield draft.problem((*path, "file"), f"the statements of {load.file} cannot be read: {error}")
+    ordered = len(loads) == 1 and loads[0][1].order == "in-turn"
+    while True:
+        known = len(tables)
+        failed: list[tuple[_Source, SqlError]] = []
+        for source in pending:
+            result = _compile(source.text, tuple(tables.values()))
+            failure = result if isinstance(result, SqlError) else _apply(result, tables, ordered=ordered)
+            if failure is not None:
+                failed.append((source, failure))
+            elif isinstance(result, SetFlag):
+                key = dotted(source.key)
+                yield Problem(source.position, f"{key}: SET {result.name} has no effect in the simulation", key)
+        if ordered or len(tables) == known:
+            yield from (source.problem(failure) for source, failure in failed)
+            return
+        pending = [source for source, _ in failed]
+
+
+def _sources(draft: Draft, path: KeyPath, load: OdpsQueriesLoad, data_file: Callable[[str], Path]) -> Iterator[_Source]:
+    for name, text in load.queries.items():
+        key = (*path, "queries", name)
+        yield _Source(name, text, key, draft.source.value(key))
+    if load.file is None:
+        return
+    file = data_file(load.file)
+    with open_text(file) as opened:
+        script = opened.read()
+    start = 0
+    for name, text in statements_of(script):
+        start = script.index(text, start)
+        position = Position(str(file), script.count("\n", 0, start) + 1, start - script.rfind("\n", 0, start))
+        start += len(text)
+        if not load.only or name in load.only:
+            yield _Source(name, text, (*path, "file"), position, in_sql_file=True)
+
+
+@lru_cache(maxsize=1000)
+def _compile(text: str, schemas: tuple[TableSchema, ...]) -> Statement | SqlError | None:
+    """The statement or its error; None for a user's program. Cached, since a study loads its scenario for each point."""
+    tables = Tables({schema.name: schema for schema in schemas})
+    if program := PROGRAM_STATEMENT.match(text):
+        missing = [name for name in (program[2].lower(), program[3].lower()) if tables.schema(name) is None]
+        return _no_table(missing[0], tables.names()) if missing else None
+    try:
+        return compile_statement(text, tables)[0]
+    except SqlError as error:
+        return error
+
+
+def _apply(statement: Statement | None, tables: dict[str, TableSchema], *, ordered: bool) -> SqlError | None:
+    """Create or drop the statement's table; the error with which that fails, if it is certain."""
+    if isinstance(statement, CreateTable):
+        name = statement.schema.name
+        if ordered and name in tables and not statement.if_not_exists:
+            return SqlError(f"there is a table {name} already", code=errors.DDL)
+        tables.setdefault(name, statement.schema)
+    elif isinstance(statement, DropTable):
+        if statement.table not in tables and not statement.if_exists:
+            return _no_table(statement.table, tuple(tables))
+        if ordered:
+            tables.pop(statement.table, None)
+    return None
+
+
+def _no_table(name: str, known: Sequence[str]) -> SqlError:
+    return SqlError(f"no table {name}{suggestion(name, known)}", code=errors.NO_TABLE)

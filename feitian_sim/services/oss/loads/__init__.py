@@ -1,0 +1,1 @@
+"""Loads of OSS: object requests, object traces, and histories for the checker."""

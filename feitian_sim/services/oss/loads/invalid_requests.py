@@ -1,0 +1,131 @@
+"""Wrong requests to OSS.
+
+The fixture is a bucket with an upload of two small parts and two objects. Versioning is enabled after the first object is
+written, and then that object is deleted: so it has a version from before, and a delete marker.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator, Iterator
+from typing import Any
+
+from feitian_sim.services.oss import errors
+from feitian_sim.services.oss import messages as m
+from feitian_sim.services.oss.content import content_of, etag_of
+from feitian_sim.services.oss.errors import OssError
+from feitian_sim.services.oss.loads.object_history import delete_all
+from feitian_sim.services.oss.wiring import OssCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest, error_of, wrong
+
+_SIZE_BYTES = 1000
+_RIGHT, _WRONG = content_of("right", _SIZE_BYTES), content_of("wrong", _SIZE_BYTES)
+_ETAG = etag_of(_RIGHT)
+_DELETED, _THERE, _UPLOADED = "deleted", "there", "uploaded"
+#: The id of a version that was written while the bucket kept none.
+_UNVERSIONED = "null"
+
+
+class OssTenant(Tenant):
+    """Tenant of OSS."""
+
+    undecided = (*errors.UNCERTAIN, errors.SERVICE_UNAVAILABLE, errors.OPERATION_ABORTED, errors.ACCESS_DENIED)
+
+    def __init__(self, context: LoadContext, name: str) -> None:
+        super().__init__(context, name)
+        self._cell = cell = context.cell(OssCell)
+        machine = context.client_machine(0)
+        self._client = cell.client(machine, name, name)
+        self._operator = cell.client(machine, f"{name}-operator", name, context.identities.operator())
+        self._buckets: list[str] = []
+
+    def when_ready(self, then: Callable[[], object]) -> None:
+        """See :class:`Tenant`."""
+        self._cell.when_ready(then)
+
+    def _new_bucket(self) -> Generator[Any, Any, str]:
+        self._buckets.append(bucket := self.new_name())
+        yield from self._client.create_bucket(bucket)
+        return bucket
+
+    def make(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`. Each try has a new bucket, since a write that has failed may take effect later."""
+        client = self._client
+        self._bucket = bucket = yield from self._new_bucket()
+        yield from client.put(bucket, _DELETED, _RIGHT)
+        yield from client.set_versioning(bucket, "Enabled")
+        yield from client.delete(bucket, _DELETED)
+        there = yield from client.put(bucket, _THERE, _RIGHT)
+        self._upload = yield from client.initiate_upload(bucket, _UPLOADED)
+        for number in (1, 2):
+            yield from client.upload_part(bucket, _UPLOADED, self._upload, number, _RIGHT)
+        self._marker = (yield from client.list_versions(bucket)).objects[0].version
+        versions = [(_DELETED, self._marker, ""), (_DELETED, _UNVERSIONED, _ETAG), (_THERE, there.version, _ETAG)]
+        return str((["Enabled"], versions, [(1, _ETAG), (2, _ETAG)], _RIGHT))
+
+    def read(self) -> Generator[Any, Any, str]:
+        """See :class:`Tenant`."""
+        client, bucket = self._client, self._bucket
+        buckets = yield from client.list_buckets()
+        listed = yield from client.list_versions(bucket)
+        parts = yield from client.list_parts(bucket, _UPLOADED, self._upload)
+        got = yield from client.get(bucket, _THERE)
+        versioning = [one.versioning for one in buckets if one.name == bucket]
+        versions = [(one.key, one.version, one.etag) for one in listed.objects]
+        return str((versioning, versions, [(one.number, one.etag) for one in parts], got.content))
+
+    def remove(self) -> Steps:
+        """Delete all buckets, so that their space must come back."""
+        for bucket in self._buckets:
+            yield from delete_all(self.sim, self._client, bucket, has_versions=True)
+
+    def requests(self) -> Iterator[WrongRequest]:
+        """See :class:`Tenant`."""
+        bucket, upload = self._bucket, (self._bucket, _UPLOADED, self._upload)
+        there, first, second = (bucket, _THERE), (1, _ETAG), (2, _ETAG)
+        any_object, another = m.Conditions(if_none_match="*"), m.Conditions(if_match=etag_of(_WRONG))
+        table: dict[str, dict[str, object]] = {
+            errors.BUCKET_ALREADY_EXISTS: {"create a bucket that exists": m.CreateBucket(bucket)},
+            errors.BUCKET_NOT_EMPTY: {"delete a bucket with objects": m.DeleteBucket(bucket)},
+            errors.INVALID_BUCKET_NAME: {"create a bucket with capitals": m.CreateBucket("Capitals")},
+            errors.NO_SUCH_BUCKET: {"write to a missing bucket": m.PutObject(f"{bucket}-missing", _THERE, _WRONG)},
+            errors.INVALID_OBJECT_NAME: {
+                "write an object whose name begins with /": m.PutObject(bucket, "/name", _WRONG),
+                "read an object with too long a name": m.GetObject(bucket, "n" * 3000),
+                "delete an object without a name": m.DeleteObject(bucket, ""),
+            },
+            errors.INVALID_ARGUMENT: {
+                "switch versioning off": m.SetVersioning(bucket, ""),
+                "list no objects": m.ListObjects(bucket, most=0),
+                "list no uploads": m.ListUploads(bucket, most=0),
+                "upload the part 0": m.UploadPart(*upload, 0, _WRONG),
+            },
+            errors.NO_SUCH_KEY: {"copy a deleted object": m.CopyObject(*there, bucket, _DELETED)},
+            errors.NO_SUCH_VERSION: {"read a missing version": m.GetObject(*there, version="missing")},
+            errors.METHOD_NOT_ALLOWED: {"read a delete marker": m.GetObject(bucket, _DELETED, version=self._marker)},
+            errors.INVALID_RANGE: {"read behind the end": m.GetObject(*there, _SIZE_BYTES)},
+            errors.NOT_MODIFIED: {"read an object unless it exists": m.GetObject(*there, conditions=any_object)},
+            errors.PRECONDITION_FAILED: {
+                "write an object unless it exists": m.PutObject(*there, _WRONG, any_object),
+                "delete an object if it is another": m.DeleteObject(*there, conditions=another),
+            },
+            errors.NO_SUCH_UPLOAD: {"upload a part under another name": m.UploadPart(*there, self._upload, 1, _WRONG)},
+            errors.INVALID_PART: {"complete with another part": m.CompleteUpload(*upload, ((1, etag_of(_WRONG)),))},
+            errors.INVALID_PART_ORDER: {"complete in the wrong order": m.CompleteUpload(*upload, (second, first))},
+        }
+        if self._cell.config.smallest_part > _SIZE_BYTES:
+            table[errors.ENTITY_TOO_SMALL] = {"complete with a small part": m.CompleteUpload(*upload, (first, second))}
+        for expected, messages in table.items():
+            yield from (wrong(name, expected, self._client.ask, message) for name, message in messages.items())
+        yield wrong("write without the right", errors.ACCESS_DENIED, self._operator.ask, m.PutObject(*there, _WRONG))
+        gone = f"{errors.OPERATION_ABORTED} {errors.NO_SUCH_BUCKET}"
+        yield wrong("write to a bucket that is being deleted", gone, self._write_while_deleted)
+
+    def _write_while_deleted(self) -> Steps:
+        """The write and the deletion must not both succeed."""
+        bucket = yield from self._new_bucket()
+        deletion = self.sim.process(error_of(self._client.delete_bucket(bucket)))
+        yield self.sim.timeout(self._cell.config.remember_buckets // 2)
+        yield from self._client.put(bucket, _THERE, _WRONG)
+        if (yield deletion) is not None:
+            raise OssError(OVERTAKEN)

@@ -1,0 +1,218 @@
+"""History load of OSS clients: they work on the same few objects, and all that they do is recorded.
+
+The content of each write is its own, so what a read returns says which write it was, and whether it is whole. An
+operation that timed out may have taken effect, or may do so later.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from contextlib import suppress
+from typing import Any
+
+from feitian_sim.kernel import MILLISECOND, Simulation
+from feitian_sim.pangu.loads.interface import Steps
+from feitian_sim.services.oss.client import ObjectClient
+from feitian_sim.services.oss.content import Content, content_of, etag_of, etag_of_parts, part_of
+from feitian_sim.services.oss.errors import (
+    BUCKET_ALREADY_EXISTS,
+    NO_SUCH_BUCKET,
+    NO_SUCH_KEY,
+    NO_SUCH_UPLOAD,
+    PRECONDITION_FAILED,
+    UNCERTAIN,
+    OssError,
+)
+from feitian_sim.services.oss.messages import Conditions
+from feitian_sim.services.oss.wiring import OssCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.history_config import ObjectHistoryLoad
+from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.readiness import awaiting
+
+#: Pause before the bucket is asked for again.
+_AGAIN_NS = 100 * MILLISECOND
+#: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
+_CONTEST_NS = 5 * MILLISECOND
+#: Operations that change nothing.
+_READS = ("get", "part", "head", "list")
+#: An object of each bucket that only copies are made of, and what it says.
+_ORIGIN, _COPIED = "origin", "copied"
+
+
+class ObjectHistory(HistoryOfSteps):
+    """One load of OSS clients that record a history. It has a bucket of its own."""
+
+    service = "oss.objects"
+
+    def __init__(self, config: ObjectHistoryLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        self._cell = context.cell(OssCell)
+        self._clients: list[ObjectClient] = [
+            self._cell.client(context.client_machine(number), f"{self.name}-{number}", load=self.name)
+            for number in range(self.config.clients)
+        ]
+        self._delays = context.stream(self.name, "aborts", "delay")
+        #: What was written, by its entity tag.
+        self._values: dict[str, str] = {}
+        #: Whether all is deleted that is to be deleted.
+        self._is_done = False
+        self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, "OSS", lambda: self._sim.process(self._begin()))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
+
+    def _begin(self) -> Steps:
+        """Create the bucket, let the clients begin, and perhaps delete all in the end."""
+        yield from self._prepared(self._create())
+        self._recorder.start()
+        if self.config.delete_all:
+            while not self._recorder.finished:
+                yield self._sim.timeout(_AGAIN_NS)
+            yield from delete_all(self._sim, self._clients[0], self.name, has_versions=self.config.versioning)
+        self._is_done = True
+
+    def _create(self) -> Steps:
+        client = self._clients[0]
+        while True:
+            try:
+                yield from client.create_bucket(self.name, "Enabled" if self.config.versioning else "")
+            except OssError as error:
+                if error.code != BUCKET_ALREADY_EXISTS:
+                    yield self._sim.timeout(_AGAIN_NS)
+                    continue
+            if not self.config.ratios.copy_:
+                return
+            try:
+                yield from client.put(self.name, _ORIGIN, self._content(_COPIED))
+                return
+            except OssError:
+                yield self._sim.timeout(_AGAIN_NS)
+
+    @property
+    def finished(self) -> bool:
+        """See :class:`Finite`."""
+        return self._is_done and self._recorder.finished
+
+    def draw(self, client: int, number: int, op: str, key: str) -> str:
+        """See :class:`HistoryClient`: the new content, or all objects that a list may show."""
+        if op == "list":
+            return " ".join(self.config.key(one) for one in range(self.config.files))
+        if op == "copy":
+            return _COPIED
+        return "" if op in (*_READS, "delete", "abort") else f"{client}.{number}"
+
+    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+        """See :class:`HistoryOfSteps`."""
+        if error.code == NO_SUCH_KEY and op in _READS:
+            return "ok", ""
+        if error.code == PRECONDITION_FAILED:
+            return "ok", "!exists"
+        return "unknown" if error.code in UNCERTAIN and op not in _READS else "fail", str(error)
+
+    def steps(self, client: int, wish: PlannedOperation) -> Steps:
+        """See :class:`HistoryOfSteps`."""
+        objects, bucket, key, value = self._clients[client], self.name, wish.key, wish.argument
+        match wish.op:
+            case "get":
+                return self._told((yield from objects.get(bucket, key)).content)
+            case "part":
+                begin, end = self.config.object_size // 4, self.config.object_size // 2
+                return self._told((yield from objects.get(bucket, key, begin, end)).content, begin, end)
+            case "head":
+                info = yield from objects.head(bucket, key)
+                return self._values.get(info.etag, info.etag)
+            case "list":
+                return (yield from self._list(objects))
+            case "delete":
+                yield from objects.delete(bucket, key)
+            case "upload" | "contested":
+                yield from self._upload(objects, key, value, is_contested=wish.op == "contested")
+            case "copy":
+                yield from objects.copy((bucket, _ORIGIN), bucket, key)
+            case "abort":
+                yield from self._give_up(objects, key)
+            case _:
+                conditions = Conditions(if_none_match="*") if wish.op == "insert" else None
+                yield from objects.put(bucket, key, self._content(value), conditions)
+        return ""
+
+    def _list(self, client: ObjectClient) -> Generator[Any, Any, str]:
+        """List all objects, page by page."""
+        found: list[str] = []
+        after = ""
+        while True:
+            listed = yield from client.list(self.name, after=after, most=self.config.page)
+            found += [f"{one.key}={self._values.get(one.etag, one.etag)}" for one in listed.objects]
+            after = listed.next
+            if not after:
+                return " ".join(found)
+
+    def _content(self, value: str) -> Content:
+        content = content_of(value, self.config.object_size)
+        self._values[etag_of(content)] = value
+        return content
+
+    def _give_up(self, client: ObjectClient, key: str) -> Steps:
+        """Begin an upload, and abort it."""
+        upload = yield from client.initiate_upload(self.name, key)
+        try:
+            yield from client.upload_part(self.name, key, upload, 1, content_of("aborted", self.config.part_size))
+            yield from client.abort_upload(self.name, key, upload)
+        except OssError as error:
+            # The answer to the first try was lost.
+            if error.code != NO_SUCH_UPLOAD:
+                raise
+
+    def _upload(self, client: ObjectClient, key: str, value: str, *, is_contested: bool) -> Steps:
+        bucket, size_bytes = self.name, self.config.part_size
+        whole = content_of(value, 2 * size_bytes)
+        halves = [part_of(whole, begin, begin + size_bytes) for begin in (0, size_bytes)]
+        self._values[etag_of_parts([etag_of(half) for half in halves])] = value
+        upload = yield from client.initiate_upload(bucket, key)
+        parts = []
+        for number, half in enumerate(halves, start=1):
+            parts.append((yield from client.upload_part(bucket, key, upload, number, half)))
+        if is_contested:
+            self._sim.process(self._abort_soon(client, key, upload))
+        yield from client.complete_upload(bucket, key, upload, parts)
+
+    def _abort_soon(self, client: ObjectClient, key: str, upload: str) -> Steps:
+        """Abort an upload while it is being completed. The answer to the completion says which has won."""
+        yield self._sim.timeout(self._delays.integer(_CONTEST_NS))
+        with suppress(OssError):
+            yield from client.abort_upload(self.name, key, upload)
+
+    def _told(self, content: Content, begin: int = 0, end: int | None = None) -> str:
+        """The write of which these bytes are, from ``begin`` to ``end`` or all; if they are not whole, their parts."""
+        ends = (self.config.object_size, 2 * self.config.part_size) if end is None else (end,)
+        if len(content) == 1 and content[0].begin_bytes == begin and begin + content[0].size_bytes in ends:
+            return content[0].source
+        return "+".join(f"{run.source}[{run.begin_bytes}:{run.size_bytes}]" for run in content)
+
+
+def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versions: bool) -> Steps:
+    """Delete all objects, then the bucket. What a lost answer hides is found by the next look."""
+    while True:
+        try:
+            if has_versions:
+                for one in (yield from client.list_versions(bucket)).objects:
+                    yield from client.delete(bucket, one.key, one.version)
+            else:
+                listed = yield from client.list(bucket)
+                yield from client.delete_many(bucket, [one.key for one in listed.objects])
+            for upload in (yield from client.list_uploads(bucket)):
+                yield from client.abort_upload(bucket, upload.key, upload.upload)
+            yield from client.delete_bucket(bucket)
+            return
+        except OssError as error:
+            if error.code == NO_SUCH_BUCKET:
+                return
+            yield sim.timeout(_AGAIN_NS)

@@ -1,0 +1,267 @@
+"""Requests for objects: drawn from a mix, or as a log has them. Pure.
+
+A source says which objects must be there before, and gives the requests. There are three: the mix of a scenario, a
+workload of COSBench, and a log of HTTP requests, whose rows are drawn or replayed.
+
+Of a COSBench workload the first ``prepare`` and the operations are kept, with their ranges of containers and objects. Of
+a log each row becomes a request that gives the same answer. GET with status 200 reads the object, 206 as many bytes of it
+as were sent, 304 asks for it only if it has changed, 404 asks for one that is not there. PUT writes as many bytes, DELETE
+deletes. The object is the path without the slash in front. Rows with other answers and methods are dropped.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import accumulate
+from pathlib import Path
+from typing import Any, Protocol
+
+import numpy as np
+import numpy.typing as npt
+from pydantic import TypeAdapter
+
+from feitian_sim.kernel import ScenarioError, SizeDistribution, Stream, record
+from feitian_sim.kernel.data_files import open_text
+from feitian_sim.services.oss.loads.config import ObjectsLoad
+from feitian_sim.workloads.popularity import Chooser
+from feitian_sim.workloads.popularity_config import Popularity, UniformPopularity
+from feitian_sim.workloads.traces.account import BadRowError, TraceAccount
+from feitian_sim.workloads.traces.rows import seconds, table_rows, whole
+
+
+@record
+class ObjectRequest:
+    """Request for an object. ``op``: get, put, head, list, delete, copy, ``get-part`` (``size_bytes`` of the object), or
+    ``get-changed`` (only if it is not as it was before)."""
+
+    op: str
+    bucket: int
+    key: str
+    size_bytes: int = 0
+
+
+#: The objects of a bucket: the name of each by its number, in ascending order, and their sizes in bytes.
+InitialObjects = tuple[Callable[[int], str], npt.NDArray[np.int64]]
+
+
+class RequestSource(Protocol):
+    """Source of requests."""
+
+    @property
+    def account(self) -> TraceAccount | None:
+        """What was kept of a file; None if there is none."""
+        ...
+
+    @property
+    def buckets(self) -> Sequence[int]:
+        """The buckets that exist before the first request."""
+        ...
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """The objects that a bucket has before the first request. ``sizes``: the stream that draws their sizes."""
+        ...
+
+    def draw(self, draws: Stream) -> ObjectRequest:
+        """Draw a request."""
+        ...
+
+
+# Mixes
+
+
+@dataclass(frozen=True, slots=True)
+class Choice:
+    """Operation of a mix: its weight, and the buckets and objects among which it chooses."""
+
+    op: str
+    weight: float
+    buckets: range
+    objects: range
+
+
+class Mix:
+    """Mix of requests. ``prepared``: buckets and objects that are there before."""
+
+    def __init__(
+        self,
+        choices: Sequence[Choice],
+        prepared: tuple[range, range],
+        size: SizeDistribution,
+        popularity: Popularity,
+        account: TraceAccount | None = None,
+    ) -> None:
+        self._choices = choices
+        self._ends = list(accumulate(choice.weight for choice in choices))
+        self._size = size
+        self._chooser = Chooser(popularity)
+        self.account = account
+        self._prepared = prepared
+        self.buckets = sorted({*prepared[0], *(bucket for choice in choices for bucket in choice.buckets)})
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """See :class:`RequestSource`."""
+        buckets, objects = self._prepared
+        return lambda number: _name(objects[number]), self._size.samples(sizes, len(objects) if bucket in buckets else 0)
+
+    def draw(self, draws: Stream) -> ObjectRequest:
+        """See :class:`RequestSource`."""
+        place = draws.uniform() * self._ends[-1]
+        choice = next(one for one, end in zip(self._choices, self._ends, strict=True) if place < end)
+        bucket = choice.buckets[int(draws.uniform() * len(choice.buckets))]
+        number = choice.objects[self._chooser.position(draws.uniform(), len(choice.objects))]
+        uniform = draws.uniform()
+        size_bytes = int(self._size.quantile(uniform)) if choice.op == "put" else 0
+        return ObjectRequest(choice.op, bucket, _name(number), size_bytes)
+
+
+def _name(number: int) -> str:
+    return f"{number:08}"
+
+
+def mix_of(config: ObjectsLoad) -> Mix:
+    """The mix that a scenario says."""
+    buckets, read = range(config.buckets), range(config.objects)
+    count = config.objects if config.new_objects is None else config.new_objects
+    changed = range(config.objects, config.objects + count) if count else read
+    choices = [
+        Choice(op, weight, buckets, changed if op in ("put", "delete") else read)
+        for op, weight in config.ratios.weights.items()
+        if weight
+    ]
+    return Mix(choices, (buckets, read), config.size, config.popularity)
+
+
+# COSBench
+
+_COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
+#: Not by a parser of XML: the published samples have ``<`` in attributes, which is none.
+_PREPARE = re.compile(r'<work\b[^>]*?type="prepare"[^>]*?config="([^"]*)"')
+_OPERATION = re.compile(r'<operation type="(\w+)" ratio="(\d+)" config="([^"]*)"')
+_RANGE = re.compile(r"\b(containers|objects)=(?:[ur]\((\d+),(\d+)\)|c\((\d+)\))")
+_SIZE = re.compile(r"sizes=(?:c\((\d+)\)|u\((\d+),(\d+)\))([KMG]?)B")
+_OPS = {"read": "get", "write": "put", "delete": "delete", "list": "list"}
+
+
+def cosbench_mix(path: Path) -> Mix:
+    """The mix of a workload of COSBench. Raises ScenarioError for one without objects or operations."""
+    with open_text(path) as opened:
+        text = _COMMENT.sub("", opened.read())
+    prepare = _PREPARE.search(text)
+    if prepare is None:
+        raise ScenarioError(f"{path}: there is no work of type prepare, so there would be nothing to read")
+    account, choices = TraceAccount(), []
+    for op, ratio, config in _OPERATION.findall(text):
+        account.rows += 1
+        if op not in _OPS:
+            account.drop(f"{op} is no operation on an object")
+            continue
+        account.kept += 1
+        ranges = _ranges(path, config)
+        choices.append(Choice(_OPS[op], float(ratio), ranges["containers"], ranges.get("objects", range(1, 2))))
+    if not choices:
+        raise ScenarioError(f"{path}: there are no operations on objects in it")
+    there = _ranges(path, prepare[1])
+    size = next((found for config in (prepare[1], text) if (found := _size(config)) is not None), None)
+    if size is None:
+        raise ScenarioError(f"{path}: no size of objects is in it: sizes=c(64)KB or sizes=u(1,64)KB is needed")
+    return Mix(choices, (there["containers"], there["objects"]), size, UniformPopularity(kind="uniform"), account)
+
+
+def _ranges(path: Path, config: str) -> Mapping[str, range]:
+    found = {}
+    for what, first, last, only in _RANGE.findall(config):
+        found[what] = range(int(first or only), int(last or only) + 1)
+    if "containers" not in found:
+        raise ScenarioError(f"{path}: {config!r} does not say which containers: containers=u(1,32) is needed")
+    return found
+
+
+def _size(config: str) -> Any:
+    match = _SIZE.search(config)
+    if match is None:
+        return None
+    only, low, high, prefix = match.groups()
+    unit = {"": "B", "K": "kB", "M": "MB", "G": "GB"}[prefix]
+    value: Any = f"{only}{unit}" if only else {"kind": "uniform", "low": f"{low}{unit}", "high": f"{high}{unit}"}
+    return TypeAdapter(SizeDistribution).validate_python(value)
+
+
+# Logs of HTTP requests
+
+#: What a request with this status does: it reads an object, a part of it, or asks whether it has changed.
+_READS = {200: "get", 206: "get-part", 304: "get-changed"}
+_WRITES = (200, 201, 204)
+_MISSING = 404
+#: In front of the names of objects that were not there.
+_NOT_THERE = "not-there/"
+
+
+class RequestLog:
+    """Log of requests, each with its time since the first one, in order."""
+
+    def __init__(self, path: Path) -> None:
+        self.account = account = TraceAccount()
+        self.requests: list[tuple[int, ObjectRequest]] = []
+        sizes: dict[str, int] = {}
+        columns = ("unix_s", "method", "object", "status", "bytes")
+        for line, (time, method, name, status, size) in table_rows(path, account, columns):
+            account.rows += 1
+            try:
+                time_ns, request = seconds(time, "unix_s"), _request(method, name, whole(status, "status"), size)
+            except BadRowError as error:
+                account.bad(path, line, str(error), rows=0)
+                continue
+            if request is None:
+                account.drop(f"{method} with status {status} is no request for an object")
+                continue
+            account.kept += 1
+            self.requests.append((time_ns, request))
+            if request.op not in ("put", "delete"):
+                sizes[request.key] = max(sizes.get(request.key, 0), request.size_bytes)
+        account.close()
+        if not self.requests:
+            why = "; ".join([f"{rows} rows: {reason}" for reason, rows in sorted(account.dropped.items())])
+            raise ScenarioError(f"{path}: there are no requests for objects in it{f' ({why})' if why else ''}")
+        self.requests.sort(key=lambda one: one[0])
+        first_ns = self.requests[0][0]
+        self.requests = [(time_ns - first_ns, request) for time_ns, request in self.requests]
+        self.buckets = (0,)
+        self._sizes = {name: size for name, size in sizes.items() if not name.startswith(_NOT_THERE)}
+
+    def initial_objects(self, bucket: int, sizes: Stream) -> InitialObjects:
+        """See :class:`RequestSource`: the objects that are read, each as large as its largest answer."""
+        names = sorted(self._sizes)
+        return names.__getitem__, np.array([self._sizes[name] for name in names], dtype=np.int64)
+
+    def draw(self, draws: Stream) -> ObjectRequest:
+        """See :class:`RequestSource`: any request of the log, each equally likely."""
+        return self.requests[int(draws.uniform() * len(self.requests))][1]
+
+
+def _request(method: str, path: str, status: int, size: str) -> ObjectRequest | None:
+    name = path.lstrip("/\\")
+    if not name:
+        return None
+    if method == "PUT" and status in _WRITES:
+        return ObjectRequest("put", 0, name, whole(size or "0", "bytes", 0))
+    if method == "DELETE" and status in _WRITES:
+        return ObjectRequest("delete", 0, name)
+    if method == "HEAD" and status in _READS:
+        return ObjectRequest("head", 0, name)
+    if method == "GET" and status in _READS:
+        return ObjectRequest(_READS[status], 0, name, whole(size or "0", "bytes", 0))
+    return ObjectRequest("get", 0, _NOT_THERE + name) if method == "GET" and status == _MISSING else None
+
+
+def source_of(config: ObjectsLoad, path: Path | None) -> RequestSource:
+    """The source of a load's requests, by its configuration."""
+    if path is None:
+        return mix_of(config)
+    name = path.name.removesuffix(".gz")
+    if name.endswith(".xml"):
+        return cosbench_mix(path)
+    if name.endswith(".csv"):
+        return RequestLog(path)
+    raise ScenarioError(f"{path}: not a known form of a mix of requests: .xml (COSBench) or .csv (HTTP) is needed")

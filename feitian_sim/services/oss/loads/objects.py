@@ -1,0 +1,299 @@
+"""Loads of OSS: client processes that write, read, list and delete objects, in a mix or as a log of requests has them.
+
+What each operation has written or got is published for checkers, as that of a history load. The value of an object is the
+entity tag of its content; the client computes it from the bytes that it got. An object that is not there has none.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterator
+from functools import partial
+from typing import Any
+
+from feitian_sim.kernel import LoadComplete, ScenarioError, Simulation
+from feitian_sim.kernel.units import rounded_size
+from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.services.oss.client import ObjectClient
+from feitian_sim.services.oss.content import etag_of
+from feitian_sim.services.oss.errors import (
+    BUCKET_ALREADY_EXISTS,
+    NO_SUCH_KEY,
+    NOT_MODIFIED,
+    OPERATION_ABORTED,
+    SERVICE_UNAVAILABLE,
+    UNCERTAIN,
+    OssError,
+)
+from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.oss.loads.object_requests import ObjectRequest, RequestLog, RequestSource, source_of
+from feitian_sim.services.oss.messages import Conditions
+from feitian_sim.services.oss.names import check_bucket_name, check_object_name
+from feitian_sim.services.oss.preload import PreloadedBucket
+from feitian_sim.services.oss.wiring import OssCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRead, Returned
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
+from feitian_sim.workloads.trace_span import outside_the_run
+
+Steps = Generator[Any, Any, Any]
+
+_LISTED = 100
+#: Objects that each process writes at once where they cannot be preloaded.
+_PREPARED_AT_ONCE = 8
+#: Pause after an operation of the preparation that has failed.
+_AGAIN_NS = 100_000_000
+#: Errors after which another try may succeed.
+_PASSING = (*UNCERTAIN, OPERATION_ABORTED, SERVICE_UNAVAILABLE)
+#: Operations whose outcome a checker can judge.
+_JUDGED = ("put", "delete", "get")
+
+
+def initial_buckets(config: ObjectsLoad | ObjectTraceLoad, name: str, cells: CellContext) -> list[PreloadedBucket]:
+    """The buckets of a load, with the objects that exist before its first request.
+
+    Raises ScenarioError for an unusable input file, and for an invalid name of a bucket or an object.
+    """
+    source: RequestSource
+    if isinstance(config, ObjectTraceLoad):
+        source = RequestLog(cells.data_file(config.file))
+    else:
+        source = source_of(config, None if config.file is None else cells.data_file(config.file))
+    sizes = cells.sim.stream(f"load.{name}", "objects", "size")
+    buckets = [PreloadedBucket(f"{name}-{number}", *source.initial_objects(number, sizes)) for number in source.buckets]
+    for bucket in buckets:
+        try:
+            check_bucket_name(bucket.name)
+        except OssError as error:
+            raise ScenarioError(f"load {name}: its buckets are named after it; {error.text}") from None
+        try:
+            for number in range(len(bucket.sizes_bytes) if isinstance(source, RequestLog) else 0):
+                check_object_name(bucket.key(number))
+        except OssError as error:
+            raise ScenarioError(f"load {name}: {config.file}: {error.text}") from None
+    return buckets
+
+
+class ObjectProcesses:
+    """Client processes of a load, and its buckets."""
+
+    def __init__(
+        self, context: LoadContext, name: str, config: ObjectsLoad | ObjectTraceLoad, source: RequestSource
+    ) -> None:
+        self._sim: Simulation = context.sim
+        self._name = name
+        self._source = source
+        self._cell = context.cell(OssCell)
+        self._clients: list[ObjectClient] = [
+            self._cell.client(context.client_machine(number), f"{name}-{number}", name)
+            for number in range(config.processes)
+        ]
+        # Nothing is preloaded where Pangu is yet to be installed. Clients that belong to no load then write the objects.
+        self._missing = [] if self._cell.preloaded.buckets else initial_buckets(config, name, context.cells)
+        self._writers = [
+            self._cell.client(context.client_machine(number), f"{name}-setup-{number}")
+            for number in range(config.processes if self._missing else 0)
+        ]
+        # The objects whose initial value the history has.
+        self._recorded: dict[tuple[str, str], None] = {}
+        self._begun = 0
+
+    def begin(self, then: Any) -> None:
+        """Call ``then`` as soon as the store serves and has the load's initial objects."""
+        account = self._source.account
+        if account is not None:
+            self._sim.emit(MixRead(self._name, account.rows, account.kept))
+            for why, rows in sorted(account.dropped.items()):
+                self._sim.emit(MixDropped(self._name, why, rows))
+        start = awaiting(self._sim, self._name, "OSS", lambda: self._sim.process(self._prepare(then)))
+        self._cell.when_ready(start)
+
+    def _prepare(self, then: Any) -> Steps:
+        for bucket in self._missing:
+            yield from self._create(bucket.name)
+            left = iter(range(len(bucket.sizes_bytes)))
+            writers = [self._fill(client, bucket, left) for client in self._writers for _ in range(_PREPARED_AT_ONCE)]
+            yield self._sim.all_of([self._sim.process(writer) for writer in writers])
+        then()
+
+    def _fill(self, client: ObjectClient, bucket: PreloadedBucket, left: Iterator[int]) -> Steps:
+        for number in left:
+            request = ObjectRequest("put", 0, bucket.key(number), int(bucket.sizes_bytes[number]))
+            while error := (yield from self._execute(client, bucket.name, request)):
+                if error not in _PASSING:
+                    raise ScenarioError(
+                        f"load {self._name}: object {request.key} with {rounded_size(request.size_bytes)} cannot be "
+                        f"written before the first request: {error}"
+                    )
+                yield self._sim.timeout(_AGAIN_NS)
+
+    def _create(self, bucket: str) -> Steps:
+        while True:
+            try:
+                yield from self._writers[0].create_bucket(bucket)
+            except OssError as error:
+                if error.code != BUCKET_ALREADY_EXISTS:
+                    yield self._sim.timeout(_AGAIN_NS)
+                    continue
+            return
+
+    def client(self, number: int) -> ObjectClient:
+        """The client process for an operation."""
+        return self._clients[number % len(self._clients)]
+
+    def operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
+        """Carry out a request; returns the code of its error, empty if it has succeeded.
+
+        An object that is not there is an answer like any other.
+        """
+        return self._execute(client, f"{self._name}-{request.bucket}", request)
+
+    def _record_initial_value(self, bucket: str, key: str, number: int) -> None:
+        """Add a preloaded object to the history, as a write that precedes the first operation on it."""
+        if (bucket, key) in self._recorded:
+            return
+        self._recorded[bucket, key] = None
+        content = self._cell.preloaded.content(bucket, key)
+        if content is not None:
+            name = f"{self._name}-preload-{number}"
+            self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", "put", etag_of(content)))
+            self._sim.emit(Returned(self._name, name, number, "ok", ""))
+
+    def _execute(self, client: ObjectClient, bucket: str, request: ObjectRequest) -> Generator[Any, Any, str]:
+        number, self._begun = self._begun, self._begun + 1
+        # Several operations of a client may be under way, so each has a name of its own.
+        name = f"{self._name}-{number}"
+        key, op = request.key, request.op
+        content = client.new_content(request.size_bytes) if op == "put" else ()
+        is_judged = op in _JUDGED and self._sim.facts.wants(Invoked)
+        if is_judged:
+            self._record_initial_value(bucket, key, number)
+            value = etag_of(content) if op == "put" else ""
+            self._sim.emit(Invoked("oss.objects", self._name, name, number, f"{bucket}/{key}", op, value))
+        outcome, result, code = "ok", "", ""
+        try:
+            result = yield from _carried_out(client, bucket, request, content)
+        except OssError as error:
+            if error.code not in (NO_SUCH_KEY, NOT_MODIFIED):
+                code = error.code
+                outcome = "unknown" if error.code in UNCERTAIN and op != "get" else "fail"
+        if is_judged:
+            self._sim.emit(Returned(self._name, name, number, outcome, result))
+        return code
+
+
+def _carried_out(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
+    """Carry out a request; returns the value of what was read."""
+    key = request.key
+    match request.op:
+        case "get":
+            got = yield from client.get(bucket, key)
+            return etag_of(got.content)
+        case "get-part":
+            yield from client.get(bucket, key, 0, max(1, request.size_bytes))
+        case "get-changed":
+            info = yield from client.head(bucket, key)
+            yield from client.get(bucket, key, conditions=Conditions(if_none_match=info.etag))
+        case "put":
+            yield from client.put(bucket, key, content)
+        case "head":
+            yield from client.head(bucket, key)
+        case "list":
+            yield from client.list(bucket, after=key, most=_LISTED)
+        case "delete":
+            yield from client.delete(bucket, key)
+        case "copy":
+            yield from client.copy((bucket, key), bucket, f"{key}.copy")
+    return ""
+
+
+class ObjectClients:
+    """Load with requests of a mix."""
+
+    def __init__(self, config: ObjectsLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._context = context
+        self._sim: Simulation = context.sim
+        path = None if self.config.file is None else context.data_file(self.config.file)
+        self._source = source_of(self.config, path)
+        self._processes = ObjectProcesses(context, self.name, self.config, self._source)
+        self._pace = Pace.of(context, self.name, self._begin, self.config)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._processes.begin, self._pace.start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        # A client of a closed load has its own draws, since it begins when its last operation ends.
+        entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
+        request = self._source.draw(self._context.stream(self.name, entity, "operation"))
+        self._sim.process(_told(self._processes.operation(self._processes.client(worker), request), ended))
+
+
+class ObjectTrace:
+    """Load with the requests of a log, at their times."""
+
+    def __init__(self, config: ObjectTraceLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self._begun = self._ended = self._lasted_ns = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        log = RequestLog(context.data_file(self.config.file))
+        config = self.config
+        self._requests = [
+            (round((time_ns - config.offset) * config.time_scale), request)
+            for time_ns, request in log.requests
+            if time_ns >= config.offset
+        ]
+        end_ns = context.duration_ns
+        if end_ns is not None and not any(config.start + after_ns < end_ns for after_ns, _ in self._requests):
+            times_ns = [time_ns for time_ns, _ in log.requests]
+            where = outside_the_run(times_ns, config.offset, config.start, end_ns, "offset", config.time_scale)
+            raise ScenarioError(f"load {self.name}: no request of {config.file} comes in this run: {where}")
+        self._processes = ObjectProcesses(context, self.name, config, log)
+        self._sim.final_probes.append(self._tell_account)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim.call_at(self.config.start, self._processes.begin, lambda: self._next(self._sim.now))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return []
+
+    def _next(self, start_ns: int) -> None:
+        """Wait for the next request."""
+        if self._begun < len(self._requests):
+            after_ns, request = self._requests[self._begun]
+            self._sim.call_at(start_ns + after_ns, self._ask, start_ns, request)
+
+    def _ask(self, start_ns: int, request: ObjectRequest) -> None:
+        client = self._processes.client(self._begun)
+        self._begun += 1
+        self._sim.process(_told(self._processes.operation(client, request), partial(self._over, self._sim.now)))
+        self._next(start_ns)
+
+    def _over(self, began_ns: int, _: bool) -> None:
+        self._ended += 1
+        self._lasted_ns += self._sim.now - began_ns
+
+    def _tell_account(self) -> None:
+        self._sim.emit(LoadAccount(self.name, self._begun, self._ended, self._lasted_ns, 0))
+        if self._begun == len(self._requests):
+            self._sim.emit(LoadComplete(self.name))
+
+
+def _told(operation: Generator[Any, Any, str], ended: Ended) -> Steps:
+    """Carry out an operation, and say whether it has succeeded."""
+    ended(not (yield from operation))

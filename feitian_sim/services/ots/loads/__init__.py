@@ -1,0 +1,1 @@
+"""Loads of OTS: YCSB, and histories of rows for the checker."""

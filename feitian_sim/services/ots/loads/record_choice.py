@@ -1,0 +1,98 @@
+"""Which record an operation of YCSB uses: pure functions of uniform draws.
+
+*zipfian*: a rank is drawn by Zipf's law among ten thousand million items, in the closed form of Gray and others ("Quickly
+generating billion-record synthetic databases", SIGMOD 1994), and hashed to a record. So the popular records lie anywhere.
+*latest*: the newest record has rank 1, the one before it rank 2. The exponent is 0.99 in both. *sequential*: no draws,
+see :class:`Ranges`.
+
+Source: ScrambledZipfianGenerator, SkewedLatestGenerator and CoreWorkload of YCSB 0.17.
+"""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import Stream
+from feitian_sim.kernel import portable_math as steady
+from feitian_sim.services.ots.loads.config import Distribution
+from feitian_sim.services.ots.records import fnv_hash
+from feitian_sim.workloads.popularity import Chooser
+from feitian_sim.workloads.popularity_config import ZipfPopularity
+
+_EXPONENT = 0.99
+_ITEMS = 10_000_000_000
+#: The sum of 1 / n^0.99 over all items.
+_SUM = 26.46902820178302
+_ALPHA = 1 / (1 - _EXPONENT)
+#: More than the relative error of a power.
+_ERROR = 1e-12
+#: Ranges of a sequential load for each client process.
+_RANGES = 10
+
+
+def zipf_rank(uniform: float) -> int:
+    """The rank, from 0, at this quantile."""
+    scaled = uniform * _SUM
+    if scaled < 1:
+        return 0
+    if scaled < _TWO:
+        return 1
+    base = _ETA * uniform - _ETA + 1
+    # The last bits of Python's own power differ between machines, and hardly ever decide about the rank.
+    rank = _ITEMS * base**_ALPHA
+    least, most = int(rank * (1 - _ERROR)), int(rank * (1 + _ERROR))
+    return least if least == most else int(_ITEMS * steady.power(base, _ALPHA))
+
+
+_TWO = 1 + steady.power(0.5, _EXPONENT)
+_ETA = (1 - steady.power(2 / _ITEMS, 1 - _EXPONENT)) / (1 - _TWO / _SUM)
+
+
+class RecordChooser:
+    """Chooses the records of one load. ``expected``: how many records the load will insert, as far as is known."""
+
+    def __init__(self, distribution: Distribution, records: int, expected: int) -> None:
+        self._distribution = distribution
+        self._records = records
+        # Of a load with insertions, twice as many records as it will insert can be chosen as soon as they are there.
+        self._span = records + 2 * expected
+        self._latest = Chooser(ZipfPopularity(kind="zipf", exponent=_EXPONENT))
+
+    def choose(self, draws: Stream, count: int) -> int:
+        """The number of one of the first ``count`` records."""
+        if self._distribution == "latest":
+            return count - 1 - self._latest.position(draws.uniform(), count)
+        if self._distribution == "uniform":
+            return int(draws.uniform() * self._records)
+        while True:
+            chosen = fnv_hash(zipf_rank(draws.uniform())) % self._span
+            if chosen < count:
+                return chosen
+
+
+class Ranges:
+    """Gives out records in the order of their keys: each client process goes through a range of them, then through the
+    next one that nobody has had. There are ten ranges for each process. After the last one comes the first.
+
+    Source: the sequential benchmarks of Bigtable (Chang and others, OSDI 2006, sec. 7).
+    """
+
+    def __init__(self, records: int, processes: int) -> None:
+        self._records = records
+        self._count = min(records, _RANGES * processes)
+        self._given = 0
+        # By process: the place of its next record, and where its range ends.
+        self._at = [(0, 0)] * processes
+
+    def take(self, process: int) -> int:
+        """The place of the next record of a process."""
+        place, end = self._at[process]
+        if place >= end:
+            number = self._given % self._count
+            self._given += 1
+            place, end = (self._records * bound // self._count for bound in (number, number + 1))
+        self._at[process] = place + 1, end
+        return place
+
+    def skip(self, process: int, count: int) -> None:
+        """Leave so many records of a process out: a scan has used them."""
+        place, end = self._at[process]
+        self._at[process] = place + count, end

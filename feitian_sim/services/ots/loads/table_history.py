@@ -1,0 +1,138 @@
+"""History load of OTS clients: they work on the same few rows, and all that they do is recorded.
+
+A row has a value, which no other write has, and a large cell with the same tag. So a row that is put together from two
+writes shows. An operation that timed out may have taken effect, or may do so later.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from feitian_sim.kernel import Simulation
+from feitian_sim.pangu.loads.interface import Steps
+from feitian_sim.services.ots.client import TableClient
+from feitian_sim.services.ots.errors import TIMEOUT, OtsError
+from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
+from feitian_sim.services.ots.row_requests import RowWrite
+from feitian_sim.services.ots.rows import Blob, Row
+from feitian_sim.services.ots.wiring import OtsCell, insist
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.history_config import TableHistoryLoad
+from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.readiness import awaiting
+
+_USER = "history"
+#: Operations that change nothing.
+_READS = ("get", "scan")
+#: What a failed condition says of the row.
+_REFUSED = {"insert": "!exists", "swap": "!bad-version"}
+
+
+class TableHistory(HistoryOfSteps):
+    """One load of OTS clients that record a history. It has a table of its own."""
+
+    service = "ots.rows"
+
+    def __init__(self, config: TableHistoryLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        self._cell = context.cell(OtsCell)
+        self._table = self.name.replace("-", "_")
+        endpoints = context.endpoints(self.name, self.config.clients, _USER)
+        self._clients: list[TableClient] = [self._cell.client(endpoint) for endpoint in endpoints]
+        #: By client and row: the value that it saw last.
+        self._seen: dict[tuple[int, str], str] = {}
+        self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._begin()))
+        self._cell.when_ready(start)
+
+    def _begin(self) -> Steps:
+        """Create the table, then let the clients begin."""
+        create = partial(self._clients[0].create_table, self._table, {"group": "string", "row": "string"})
+        yield from self._prepared(insist(create))
+        self._recorder.start()
+
+    def draw(self, client: int, number: int, op: str, key: str) -> str:
+        """See :class:`HistoryClient`: the new value; before it, for a swap the old one and for a pair the other row."""
+        value = f"{client}.{number}"
+        match op:
+            case "put" | "update" | "insert" | "batch":
+                return value
+            case "swap":
+                return f"{self._seen.get((client, key), '')}>{value}"
+            case "pair":
+                return f"r{(int(key.rpartition('/r')[2]) + 1) % self._rows}>{value}"
+        return ""
+
+    @property
+    def _rows(self) -> int:
+        """Rows of the first group, at most all that a client can name."""
+        return max(1, self.config.files // self.config.groups)
+
+    def outcome(self, op: str, error: Any) -> tuple[str, str]:
+        """See :class:`HistoryOfSteps`."""
+        if error.code == CONDITION_FAILED:
+            return "ok", _REFUSED[op]
+        return "unknown" if error.code == TIMEOUT and op not in _READS else "fail", str(error)
+
+    def steps(self, client: int, wish: PlannedOperation) -> Steps:
+        """See :class:`HistoryOfSteps`."""
+        tables, table = self._clients[client], self._table
+        group, _, name = wish.key.partition("/")
+        before, _, value = wish.argument.rpartition(">")
+        match wish.op:
+            case "get":
+                row = yield from tables.get(table, (group, name))
+                self._seen[client, wish.key] = found = _value(row)
+                return found
+            case "scan":
+                rows = yield from tables.scan(table, (group,), (f"{group}~",))
+                return " ".join(f"{key[1]!s}={_value(row)}" for key, row in rows)
+            case "delete":
+                yield from tables.delete(table, (group, name))
+            case "put":
+                yield from tables.put(table, (group, name), self._row(value))
+            case "update":
+                yield from tables.update(table, (group, name), self._row(value))
+            case "insert":
+                yield from tables.put(table, (group, name), self._row(value), Condition(exists=False))
+            case "swap":
+                condition = Condition(equals=(("value", before),))
+                yield from tables.put(table, (group, name), self._row(value), condition)
+            case "pair":
+                writes = [RowWrite("put", (group, row), self._row(value)) for row in dict.fromkeys((name, before))]
+                for code in (yield from tables.write_batch(table, writes, together=True)):
+                    if code:
+                        raise OtsError(code, "two rows together")
+            case "batch":
+                # The batch goes to the partition of its first row. After a split the second one is elsewhere.
+                other = f"g{(int(group[1:]) + 1) % self.config.groups}", "never"
+                writes = [
+                    RowWrite("put", other, self._row(value), condition=Condition(exists=True)),
+                    RowWrite("put", (group, name), self._row(value)),
+                ]
+                _, code = yield from tables.write_batch(table, writes)
+                if code:
+                    raise OtsError(code, "a row of a batch")
+        return ""
+
+    def _row(self, value: str) -> Row:
+        return {"value": value, "filling": Blob(value.encode(), self.config.row_size)}
+
+
+def _value(row: Row | None) -> str:
+    """What a row says; empty if there is none."""
+    if row is None:
+        return ""
+    value, filling = row["value"], row["filling"]
+    assert isinstance(value, str), "it was written so"
+    assert isinstance(filling, Blob), "it was written so"
+    return value if filling.tag == value.encode() else f"{value}&{filling.tag.decode()}"

@@ -1,0 +1,262 @@
+"""Load of YCSB on a table of OTS: open or closed, a few callbacks for each operation.
+
+What each operation has written or got is published for checkers, as that of a history load: a row as ``field:tag`` of its
+cells, joined by spaces. A cell that an operation writes has a tag of its own.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_right
+from collections.abc import Generator, Iterator, Mapping
+from functools import partial
+from itertools import accumulate
+from typing import Any
+
+from feitian_sim.kernel import ScenarioError, Simulation, Stream
+from feitian_sim.kernel.data_files import open_text
+from feitian_sim.kernel.portable_math import plain_sum
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.services.ots.client import TableClient
+from feitian_sim.services.ots.errors import TIMEOUT, OtsError
+from feitian_sim.services.ots.keys import table_prefix
+from feitian_sim.services.ots.loads.config import YcsbLoad, YcsbProperties, misfits, read_properties
+from feitian_sim.services.ots.loads.facts import TableOperation, YcsbBegun
+from feitian_sim.services.ots.loads.record_choice import Ranges, RecordChooser
+from feitian_sim.services.ots.records import RecordNames, field_names, first_row, name_at, record_bytes, record_name
+from feitian_sim.services.ots.row_requests import Done, RowWrite
+from feitian_sim.services.ots.rows import Blob, Row
+from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN
+from feitian_sim.services.ots.wiring import OtsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import Invoked, Returned
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.readiness import awaiting
+
+Steps = Generator[Any, Any, None]
+_USER = "ycsb"
+#: Records that are written at once before the first operation.
+_FILL_ROWS = 100
+#: Room for the headers of such a batch.
+_FILL_HEADER_BYTES = 1024
+
+
+class YcsbClients:
+    """One load: its client processes, and the operations that they share."""
+
+    def __init__(self, config: YcsbLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        config = self.config
+        self._context = context
+        self._sim: Simulation = context.sim
+        self._cell = context.cell(OtsCell)
+        self._properties = of = self._read_properties(context)
+        self._records, self._has_records = self._count_records()
+        #: Records that can be used: all up to the first that is not inserted yet.
+        self._count = self._next_record = self._records
+        self._inserted_early: dict[int, None] = {}
+        self._names = RecordNames(self._records)
+        expected = round(of.operationcount * of.insertproportion / plain_sum(of.proportions.values()))
+        self._chooser = RecordChooser(of.requestdistribution, self._records, expected)
+        is_sequential = of.requestdistribution == "sequential"
+        self._ranges = Ranges(self._records, self.config.processes) if is_sequential else None
+        self._ops = tuple(op for op, share in of.proportions.items() if share)
+        self._ends = tuple(accumulate(share for share in of.proportions.values() if share))
+        self._fields = field_names(of.fieldcount)
+        # A batch of the initial records is one write, and one record of a log, which travels in one message.
+        chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.largest
+        batch_bytes = min(MOST_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
+        row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
+        self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))
+        self._clients: list[TableClient] = [
+            self._cell.client(endpoint) for endpoint in context.endpoints(self.name, config.processes, _USER)
+        ]
+        self._rows = [client.rows for client in self._clients]
+        self._draws: dict[int, Stream] = {}
+        self._cells = 0
+        self._requests = 0
+        limit = config.limit or of.operationcount or None
+        self._pace = Pace.of(context, self.name, self._begin, config.model_copy(update={"limit": limit}))
+        self._sim.final_probes.append(self._pace.tell_account)
+
+    def _read_properties(self, context: LoadContext) -> YcsbProperties:
+        file = self.config.file
+        if file is None:
+            return self.config.properties({})
+        with open_text(context.data_file(file)) as text:
+            found = read_properties(file, text.read())
+        try:
+            return self.config.properties(found)
+        except ValueError as error:
+            raise ScenarioError(f"load {self.name}, with {file}: {error}") from None
+
+    def _count_records(self) -> tuple[int, bool]:
+        """How many records there are before the first operation, and whether the table has them at the beginning."""
+        tables = self._cell.config.tables
+        for _, message in misfits(self.config, self._properties, tables):
+            raise ScenarioError(f"load {self.name}: {message}")
+        there = next(table.records for table in tables if table.name == self.config.table)
+        return (there, True) if there else (self._properties.recordcount, False)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        start = awaiting(self._sim, self.name, "OTS", lambda: self._sim.process(self._run()))
+        self._sim.call_at(self.config.start, self._cell.when_ready, start)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        return self._pace.check()
+
+    def _run(self) -> Steps:
+        """Write the records if the table has none, then begin."""
+        if not self._has_records:
+            firsts = iter(range(0, self._records, self._batch_rows))
+            yield self._sim.all_of([self._sim.process(self._fill(client, firsts)) for client in self._clients])
+        self._is_checked = self._sim.facts.wants(Invoked)
+        written = 0 if self._has_records else self._records
+        self._sim.emit(YcsbBegun(self.name, self.config.table, self._records, written))
+        self._pace.start()
+
+    def _fill(self, client: TableClient, firsts: Iterator[int]) -> Steps:
+        client.rows.is_internal = True
+        for first in firsts:
+            names = [record_name(number) for number in range(first, min(first + self._batch_rows, self._records))]
+            of = self._properties
+            writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
+            while writes:
+                # What is not answered is written again, with the same values.
+                try:
+                    errors = yield from client.write_batch(self.config.table, writes)
+                except OtsError as error:
+                    if error.code != TIMEOUT:
+                        raise ScenarioError(f"load {self.name}: its records cannot be written: {error}") from None
+                else:
+                    writes = [write for write, code in zip(writes, errors, strict=True) if code == TIMEOUT]
+        client.rows.is_internal = False
+
+    # Operations
+
+    def _begin(self, worker: int, ended: Ended) -> None:
+        """Draw an operation. A client of a closed load has its own draws, since it begins when its last one ends."""
+        entity = worker if self.config.arrival is None else -1
+        draws = self._draws.get(entity)
+        if draws is None:
+            draws = self._context.stream(self.name, "arrivals" if entity < 0 else f"client-{worker}", "operation")
+            self._draws[entity] = draws
+        op = self._ops[bisect_right(self._ends, draws.uniform() * self._ends[-1], hi=len(self._ends) - 1)]
+        now_ns = self._sim.now
+        unfinished = self._sim.unfinished.begin(now_ns, TableOperation.kind, op, self.name)
+        done = partial(self._ended, op, now_ns, unfinished, ended)
+        if op == "insert":
+            number, self._next_record = self._next_record, self._next_record + 1
+            self._put(worker, record_name(number), partial(self._inserted, number, done))
+            return
+        if self._ranges is None:
+            name = self._names[self._chooser.choose(draws, self._count)]
+        else:
+            name = name_at(self._ranges.take(worker % self.config.processes), self._records)
+        if op == "read":
+            self._read(worker, name, draws, done)
+        elif op == "update":
+            self._update(worker, name, draws, done)
+        elif op == "modify":
+            self._read(worker, name, draws, partial(self._modify, worker, name, draws, done))
+        else:
+            self._scan(worker, name, draws, done)
+
+    def _ended(self, op: str, start_ns: int, unfinished: int, ended: Ended, result: Any) -> None:
+        error = _error(result)
+        self._sim.emit(TableOperation(self.name, op, start_ns, error))
+        self._sim.unfinished.end(unfinished)
+        ended(not error)
+
+    def _inserted(self, number: int, done: Done, result: Any) -> None:
+        """A record can be used when it and all before it are inserted, or have failed."""
+        self._inserted_early[number] = None
+        while self._count in self._inserted_early:
+            del self._inserted_early[self._count]
+            self._count += 1
+        done(result)
+
+    def _modify(self, worker: int, name: str, draws: Stream, done: Done, result: Any) -> None:
+        if _error(result):
+            done(result)
+        else:
+            self._update(worker, name, draws, done)
+
+    def _read(self, worker: int, name: str, draws: Stream, done: Done) -> None:
+        columns = () if self._properties.readallfields else (draws.choice(self._fields),)
+        if self._is_checked:
+            done = self._invoked(worker, "get", name, columns, done)
+        self._rows[worker % len(self._rows)].read(self.config.table, ((name,),), done, columns)
+
+    def _scan(self, worker: int, name: str, draws: Stream, done: Done) -> None:
+        least, most = self._properties.minscanlength, self._properties.maxscanlength
+        limit = least + draws.integer(most - least + 1)
+        if self._ranges is not None:
+            self._ranges.skip(worker % self.config.processes, limit - 1)
+        if self._is_checked:
+            done = self._invoked(worker, "scan", name, (limit,), done)
+        self._rows[worker % len(self._rows)].scan(self.config.table, (name,), (), done, limit=limit)
+
+    def _update(self, worker: int, name: str, draws: Stream, done: Done) -> None:
+        cell = self._new_cell()
+        row = self._row(cell) if self._properties.writeallfields else {draws.choice(self._fields): cell}
+        if self._is_checked:
+            done = self._invoked(worker, "update", name, row, done)
+        self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("update", (name,), row),), done)
+
+    def _put(self, worker: int, name: str, done: Done) -> None:
+        row = self._row(self._new_cell())
+        if self._is_checked:
+            done = self._invoked(worker, "put", name, row, done)
+        self._rows[worker % len(self._rows)].write(self.config.table, (RowWrite("put", (name,), row),), done)
+
+    def _new_cell(self) -> Blob:
+        self._cells += 1
+        return Blob(f"{self.name}.{self._cells}".encode(), self._properties.fieldlength)
+
+    def _row(self, cell: Blob) -> Row:
+        return dict.fromkeys(self._fields, cell)
+
+    # For checkers
+
+    def _invoked(self, worker: int, op: str, name: str, asked: Row | tuple[str | int, ...], done: Done) -> Done:
+        """Publish the begin of a request. The callback that is returned gets its result and publishes the end."""
+        client, number = f"{self.name}-{worker}", self._requests
+        self._requests += 1
+        argument = _as_text(asked) if isinstance(asked, Mapping) else " ".join(map(str, asked))
+        self._sim.emit(Invoked("ots", self.name, client, number, name, op, argument))
+        return partial(self._returned, client, number, op, done)
+
+    def _returned(self, client: str, number: int, op: str, done: Done, result: Any) -> None:
+        error = _error(result)
+        if error:
+            outcome = "unknown" if error == TIMEOUT and op in ("update", "put") else "fail"
+            self._sim.emit(Returned(self.name, client, number, outcome, error))
+        else:
+            self._sim.emit(Returned(self.name, client, number, "ok", _result_text(op, result)))
+        done(result)
+
+
+def _error(result: Any) -> str:
+    """The error code of a request; empty if it has succeeded."""
+    if isinstance(result, OtsError):
+        return result.code
+    return result[0] if result and isinstance(result[0], str) else ""
+
+
+def _result_text(op: str, result: Any) -> str:
+    """What a request has got: rows of a scan with their keys, joined by commas."""
+    if op == "get":
+        return "none" if result[0] is None else _as_text(result[0])
+    if op == "scan":
+        return ",".join(f"{name} {_as_text(row)}" for (name,), row in result)
+    return ""
+
+
+def _as_text(row: Row) -> str:
+    return " ".join(f"{field}:{cell.tag.hex()}" for field, cell in row.items() if isinstance(cell, Blob))

@@ -1,0 +1,1 @@
+"""Loads of RDS: OLTP mixes, TPC-C, and bank transfers for the checker."""

@@ -1,0 +1,136 @@
+"""Load of a bank: clients move money between accounts and read all of them, as Jepsen's bank test does.
+
+Each operation is published with its begin and its end (``history.invoked``, ``history.returned``). A read of all
+accounts returns ``account:balance`` for each, joined by spaces; one from a replica also has ``lag_ns=...`` at the end.
+A transfer has the argument ``from>to:amount``, and returns ``refused`` if there was too little money.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Generator
+from typing import Any, cast
+
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.services.rds.client import OpenTransaction
+from feitian_sim.services.rds.config import BankDataset
+from feitian_sim.services.rds.datasets import ACCOUNTS, BankAccounts
+from feitian_sim.services.rds.errors import RETRIABLE, RdsError
+from feitian_sim.services.rds.loads.config import RdsBankLoad
+from feitian_sim.services.rds.loads.oltp import database_named
+from feitian_sim.services.rds.statements import SelectRange
+from feitian_sim.services.rds.wiring import RdsCell
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
+from feitian_sim.workloads.readiness import awaiting
+
+Steps = Generator[Any, Any, Any]
+
+_USER = "rds-bank"
+
+
+class BankClients:
+    """One load: its clients, each of which does one operation at a time."""
+
+    def __init__(self, config: RdsBankLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self._begun = self._ended = 0
+        self._lasted_ns = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim = context.sim
+        self._context = context
+        cell = context.cell(RdsCell)
+        origin = database_named(cell, self.name, self.config.database)
+        self._is_restored, dataset = origin.name != self.config.database, origin.dataset
+        if not isinstance(dataset, BankDataset):
+            raise ScenarioError(f"load {self.name}: {self.config.database} needs the dataset {{kind: bank}}")
+        self._accounts, self._first_rows = dataset.accounts, BankAccounts(dataset)
+        self._clients = [
+            cell.client_of(endpoint, self.config.database, f"{self.name}-{number}", self.name)
+            for number, endpoint in enumerate(context.endpoints(self.name, self.config.clients, _USER))
+        ]
+        self._sim.final_probes.append(self._tell_account)
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        cell = self._context.cell(RdsCell)
+        start = awaiting(self._sim, self.name, f"database {self.config.database}", self._begin)
+        self._sim.call_at(self.config.start, cell.when_ready, self.config.database, start)
+
+    def _begin(self) -> None:
+        if not self._is_restored and self._sim.facts.wants(Invoked):
+            # What the accounts have before the first transfer.
+            balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
+            name = f"{self.name}-open"
+            self._sim.emit(Invoked("rds", self.name, name, 0, self.config.database, "open", " ".join(map(str, balances))))
+            self._sim.emit(Returned(self.name, name, 0, "ok", ""))
+        for client in range(self.config.clients):
+            self._sim.process(self._run(client))
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`: the invariants check what was read."""
+        return []
+
+    @property
+    def finished(self) -> bool:
+        """See :class:`Finite`."""
+        return self._ended == self.config.clients * self.config.operations
+
+    def _tell_account(self) -> None:
+        self._sim.emit(LoadAccount(self.name, self._begun, self._ended, self._lasted_ns, 0))
+
+    def _run(self, client: int) -> Steps:
+        config, name = self.config, f"{self.name}-{client}"
+        choice, pauses = (self._context.stream(self.name, name, purpose) for purpose in ("choice", "think"))
+        for number in range(config.operations):
+            yield self._sim.timeout(config.think.sample(pauses))
+            draw = choice.uniform() * (config.read + config.transfer + config.read_replica)
+            op = "read" if draw < config.read else "transfer"
+            if draw >= config.read + config.transfer:
+                op = "read-replica"
+            one, other = choice.integer(self._accounts), choice.integer(self._accounts - 1)
+            other += other >= one
+            amount = 1 + choice.integer(config.most)
+            argument = f"{one}>{other}:{amount}" if op == "transfer" else ""
+            if self._sim.facts.wants(Invoked):
+                self._sim.emit(Invoked("rds", self.name, name, number, config.database, op, argument))
+            self._begun += 1
+            began_ns = self._sim.now
+            outcome, result = yield from self._do(client, op, one, other, amount)
+            self._ended += 1
+            self._lasted_ns += self._sim.now - began_ns
+            if self._sim.facts.wants(Returned):
+                self._sim.emit(Returned(self.name, name, number, outcome, result))
+
+    def _do(self, client: int, op: str, one: int, other: int, amount: int) -> Generator[Any, Any, tuple[str, str]]:
+        """An operation: its outcome and its result."""
+        database = self._clients[client]
+
+        def read(t: OpenTransaction) -> Steps:
+            return (yield from t.select_range(ACCOUNTS))
+
+        def transfer(t: OpenTransaction) -> Steps:
+            row = yield from t.select(ACCOUNTS, (one,))
+            if row is None or row["balance"] < amount:
+                return False
+            yield from t.update(ACCOUNTS, (one,), {"balance": row["balance"] - amount})
+            yield from t.update(ACCOUNTS, (other,), add={"balance": amount})
+            return True
+
+        try:
+            if op == "transfer":
+                is_done = yield from database.transaction(transfer, op)
+                return "ok", "" if is_done else "refused"
+            if op == "read":
+                return "ok", _as_text((yield from database.transaction(read, op)))
+            found = yield from database.read(SelectRange(ACCOUNTS))
+            return "ok", f"{_as_text(found.results[0])} lag_ns={found.lag_ns}"
+        except RdsError as error:
+            # Where the client knows that nothing has happened, it says so.
+            return ("fail" if error.code in RETRIABLE or op != "transfer" else "unknown"), error.code
+
+
+def _as_text(rows: Any) -> str:
+    return " ".join([f"{key[0]}:{cast(int, row['balance'])}" for key, row in rows])

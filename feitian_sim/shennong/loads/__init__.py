@@ -1,0 +1,1 @@
+"""Loads of Shennong: dashboard queries for the checker."""

@@ -1,0 +1,76 @@
+"""``flows`` load: replays a trace of flows over the network alone, without disks and without messages."""
+
+from __future__ import annotations
+
+from feitian_sim.hardware import Flow, Machine
+from feitian_sim.kernel import LoadComplete, ScenarioError
+from feitian_sim.workloads.config import FlowsLoad
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import FlowFailed, FlowFinished, RequestEnded
+from feitian_sim.workloads.hardware.flow_rows import FlowRow, read_flows
+from feitian_sim.workloads.trace_span import outside_the_run
+
+
+class FlowReplay:
+    """One replay; each flow that delivered all its bytes is a ``hardware.flow`` fact."""
+
+    def __init__(self, config: FlowsLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self.begun = 0
+        self.finished = 0
+        self.failed = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim = context.sim
+        self._machines: tuple[Machine, ...] = context.datacenter.machines
+        self._network = context.datacenter.network
+        self._owner = context.sim.owner(f"load.{self.name}")
+        self._sim.final_probes.append(self._tell_complete)
+        path = context.data_file(self.config.file)
+        flows = read_flows(path, len(self._machines))
+        self._flows = [flow for flow in flows if flow.start_ns >= self.config.offset]
+        end_ns = context.duration_ns
+        if end_ns is not None and not any(self._begin_ns(flow) < end_ns for flow in self._flows):
+            times_ns = sorted(flow.start_ns for flow in flows)
+            where = outside_the_run(times_ns, self.config.offset, self.config.start, end_ns, "offset")
+            raise ScenarioError(f"{path}: none of its {len(flows)} flows begins in this run: {where}")
+
+    def _begin_ns(self, flow: FlowRow) -> int:
+        return self.config.start + flow.start_ns - self.config.offset
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        for flow in self._flows:
+            self._sim.call_at(self._begin_ns(flow), self._begin, flow)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`."""
+        ended = self.finished + self.failed
+        return [] if ended <= self.begun <= len(self._flows) else [f"load {self.name}: {ended} of {self.begun} ended"]
+
+    def _tell_complete(self) -> None:
+        if self.begun == len(self._flows):
+            self._sim.emit(LoadComplete(self.name))
+
+    def _begin(self, row: FlowRow) -> None:
+        self.begun += 1
+        src, dst = self._machines[row.src], self._machines[row.dst]
+        start_ns = self._sim.now
+        unfinished = self._sim.unfinished
+        number = unfinished.begin(start_ns, FlowFinished.kind, "flow", self.name)
+
+        def done(_: Flow) -> None:
+            self.finished += 1
+            unfinished.end(number)
+            self._sim.emit(FlowFinished(row.id, src.name, dst.name, row.size_bytes, start_ns, self._sim.now))
+            self._sim.emit(RequestEnded(self.name, start_ns, ok=True))
+
+        def fail(_: Flow, reason: str) -> None:
+            self.failed += 1
+            unfinished.end(number)
+            self._sim.emit(FlowFailed(row.id, src.name, dst.name, reason))
+            self._sim.emit(RequestEnded(self.name, start_ns, ok=False, error=reason))
+
+        self._network.transfer(src, dst, row.size_bytes, owner=self._owner, on_done=done, on_fail=fail)

@@ -1,0 +1,1 @@
+"""Loads of Nuwa: reads and writes, locks, and histories for the checker."""

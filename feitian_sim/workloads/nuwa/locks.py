@@ -1,0 +1,276 @@
+"""Lock load: clients compete for locks of Nuwa and use the protected resources with a fencing token.
+
+The resource that a lock protects is a process of its own, called over the network, which accepts work only with the
+newest token that it has seen. So a client that does not know that it has lost its lock does no harm, and its attempt is
+recorded.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from functools import partial
+
+from feitian_sim.kernel import SECOND, LoadComplete, Owner, Simulation, Timer, Unfinished
+from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Need
+from feitian_sim.nuwa.client import NuwaClient
+from feitian_sim.nuwa.lock import Lock
+from feitian_sim.nuwa.wiring import NuwaCell
+from feitian_sim.runtime.fencing import FencedResource
+from feitian_sim.workloads.context import LoadContext
+from feitian_sim.workloads.facts import LockAcquired, LockHeld, RequestEnded, ResourceTouched
+from feitian_sim.workloads.nuwa.lock_config import LockLoad
+
+_DEADLINE_NS = 5 * SECOND
+
+
+@dataclass(frozen=True, slots=True)
+class Touch:
+    """Request to use the resource that a lock protects."""
+
+    lock: int
+    token: int
+
+
+@dataclass(frozen=True, slots=True)
+class Touched:
+    """Answer: whether the resource accepted the request."""
+
+    accepted: bool
+
+
+TOUCH = Need("write", "nuwa://cell/guarded")
+
+
+class LockClients:
+    """One load of clients that compete for locks."""
+
+    def __init__(self, config: LockLoad, name: str) -> None:
+        self.config = config
+        self.name = name
+        self.held = 0
+        self.released = 0
+
+    def setup(self, context: LoadContext) -> None:
+        """See :class:`RunningLoad`."""
+        self._sim: Simulation = context.sim
+        cell = context.cell(NuwaCell)
+        config = self.config
+        cell.make(f"/{self.name}/")
+        self._directories = [f"/{self.name}/lock-{number}/" for number in range(config.locks)]
+        for directory in self._directories:
+            cell.make(directory)
+        guardian = context.datacenter.client_machines[-1]
+        self._resources = [FencedResource() for _ in range(config.locks)]
+        endpoint = context.kuafu.endpoint(
+            self._sim.owner(f"load.{self.name}.guarded"),
+            guardian,
+            context.ports(1),
+            context.identities.module("guarded", guardian.name),
+        )
+        endpoint.serve(Touch, self._touch, TOUCH)
+        self._clients: list[LockClient] = []
+        for number in range(config.clients):
+            machine = context.datacenter.client_machines[number % len(context.datacenter.client_machines)]
+            owner = self._sim.owner(f"load.{self.name}.{number}")
+            client = partial(
+                cell.client, owner, machine, f"{self.name}-{number}", timeout_ns=config.session, first=number
+            )
+            caller = context.kuafu.endpoint(
+                owner, machine, context.ports(1), context.identities.user(f"{self.name}-{number}")
+            )
+            self._clients.append(LockClient(self, number, owner, client, caller, endpoint.address, context))
+        self._sim.final_probes.append(self._tell_open)
+
+    @property
+    def is_over(self) -> bool:
+        """Whether the clients request no more locks."""
+        return self.config.stop is not None and self._sim.now >= self.config.stop
+
+    def _tell_open(self) -> None:
+        if self.is_over:
+            self._sim.emit(LoadComplete(self.name))
+        for client in self._clients:
+            client.tell_open()
+
+    def _touch(self, call: IncomingCall) -> None:
+        asked: Touch = call.message
+        accepted = self._resources[asked.lock].touch(asked.token)
+        self._sim.emit(ResourceTouched(self.name, self._directories[asked.lock], call.subject, asked.token, accepted))
+        call.reply(Touched(accepted))
+
+    def directory(self, lock: int) -> str:
+        """The directory in Nuwa with the candidates for a lock."""
+        return self._directories[lock]
+
+    def start(self) -> None:
+        """See :class:`RunningLoad`."""
+        for client in self._clients:
+            self._sim.call_at(self.config.start, client.open)
+
+    def check(self) -> list[str]:
+        """See :class:`RunningLoad`: the resources accepted tokens in ascending order only."""
+        wrong = [one for one in self._resources if one.accepted != sorted(one.accepted)]
+        return [f"load {self.name}: a guarded resource took work under an old token"] if wrong else []
+
+
+class LockClient:
+    """One client: requests a lock, works while it holds it, releases it, pauses."""
+
+    def __init__(
+        self,
+        load: LockClients,
+        number: int,
+        owner: Owner,
+        client_of: Callable[[], NuwaClient],
+        caller: Endpoint,
+        resource: str,
+        context: LoadContext,
+    ) -> None:
+        self._load = load
+        self._sim = context.sim
+        self._owner = owner
+        self._client_of = client_of
+        self._caller = caller
+        self._resource = resource
+        self._name = f"{load.name}-{number}"
+        self._locks = context.stream(load.name, f"client-{number}", "lock")
+        self._holds = context.stream(load.name, f"client-{number}", "hold")
+        self._pauses = context.stream(load.name, f"client-{number}", "think")
+        self._stops = context.stream(load.name, f"client-{number}", "pause")
+        self._announce = caller.machine.announce
+        self._is_open = False
+        self._end: Timer | None = None
+        self._lock: Lock | None = None
+        self._held_ns = -1
+        # Since when it has been waiting for a lock; waiting goes on when its session ends. -1: it wants none.
+        self._wants_ns = -1
+        self._begin_session()
+
+    def _begin_session(self) -> None:
+        self._client = self._client_of()
+        self._client.on_over.append(self._session_over)
+
+    def _pause_later(self) -> None:
+        config = self._load.config
+        if config.pause_every is not None and config.pause_for is not None:
+            self._sim.call_later(config.pause_every.sample(self._stops), self._pause)
+
+    def _pause(self) -> None:
+        config = self._load.config
+        assert config.pause_for is not None
+        self._owner.pause()
+        self._announce()
+        self._sim.call_later(config.pause_for.sample(self._stops), self._resume)
+
+    def _resume(self) -> None:
+        self._owner.resume()
+        self._announce()
+        self._pause_later()
+
+    def open(self) -> None:
+        """Open the session, then request the first lock."""
+        if not self._is_open:
+            self._is_open = True
+            self._pause_later()
+        self._want()
+        self._client.open(self._wish)
+
+    def _session_over(self) -> None:
+        self._lock = None
+        self._begin_session()
+        self.open()
+
+    def _want(self) -> None:
+        if self._wants_ns < 0:
+            self._wants_ns = self._sim.now
+
+    def tell_open(self) -> None:
+        """The run is over: report the lock that it holds, or the time that it has waited for one."""
+        since_ns = max(self._held_ns, self._wants_ns)
+        if since_ns >= 0:
+            what = "wait" if self._held_ns < 0 else "hold"
+            self._sim.emit(Unfinished(LockHeld.kind, what, self._load.name, since_ns, 1))
+
+    def _wish(self) -> None:
+        if self._load.is_over:
+            self._wants_ns = -1
+            return
+        self._want()
+        self._number = int(self._locks.uniform() * self._load.config.locks)
+        self._wished_ns = self._sim.now
+        self._held_ns = -1
+        self._lock = Lock(
+            self._sim, self._owner, self._client, self._load.directory(self._number), self._held, self._lost
+        )
+        self._lock.acquire()
+
+    def _held(self, token: int) -> None:
+        self._token = token
+        self._held_ns = self._sim.now
+        waited_ns = self._held_ns - self._wants_ns
+        self._sim.emit(RequestEnded(self._load.name, self._wants_ns, ok=True))
+        self._wants_ns = -1
+        self._sim.emit(LockAcquired(self._load.name, self._load.directory(self._number), self._name, waited_ns))
+        self._load.held += 1
+        self._end = self._owner.timer(self._load.config.hold.sample(self._holds), self._release)
+        self._work()
+
+    def _work(self) -> None:
+        lock = self._lock
+        if lock is None or not lock.token:
+            return
+        self._caller.call(self._resource, Touch(self._number, self._token), _DEADLINE_NS, _ignore, _ignore_error)
+        self._owner.call_later(self._load.config.touch_every, partial(self._work_on, self._token))
+
+    def _work_on(self, token: int) -> None:
+        if self._lock is not None and self._lock.token == token:
+            self._work()
+
+    def _tell(self, how: str) -> None:
+        waited_ns = self._held_ns - self._wished_ns
+        self._sim.emit(
+            LockHeld(
+                self._load.name,
+                self._load.directory(self._number),
+                self._name,
+                self._token,
+                self._held_ns,
+                waited_ns,
+                how,
+            )
+        )
+        self._held_ns = -1
+
+    def _release(self) -> None:
+        lock = self._lock
+        if lock is None or not lock.token:
+            return
+        self._tell("released")
+        self._load.released += 1
+        self._lock = None
+        lock.release()
+        self._think()
+
+    def _lost(self) -> None:
+        if self._held_ns < 0:
+            return
+        self._tell("lost")
+        if self._end is not None:
+            self._end.cancel()
+        if self._lock is not None:
+            self._lock.release()
+            self._lock = None
+            self._think()
+
+    def _think(self) -> None:
+        think = self._load.config.think
+        self._owner.call_later(0 if think is None else think.sample(self._pauses), self._wish)
+
+
+def _ignore(_: object) -> None:
+    """The resource publishes the result as a fact."""
+
+
+def _ignore_error(_: CallError) -> None:
+    """A request that did not arrive is not counted."""

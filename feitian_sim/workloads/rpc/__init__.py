@@ -1,0 +1,1 @@
+"""Loads of Kuafu: calls between processes."""
