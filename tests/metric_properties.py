@@ -40,7 +40,7 @@ def check(name: str) -> Checked:
     """
     settings = short_variant(name)
     scenario = load(path_of(name), settings).scenario
-    metrics, caused = library(scenario.measured), caused_by(scenario)
+    metrics, caused = library(scenario.measured, scenario.known_load_kinds), caused_by(scenario)
     if scenario.check is None:
         # The warm-up ends between two samples of either run.
         settings = [*settings, f"warmup={scenario.duration * 13 // 57}ns"]

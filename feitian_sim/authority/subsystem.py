@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from feitian_sim.authority import metrics
 from feitian_sim.authority.config import ZhongkuiConfig
-from feitian_sim.runtime.subsystem import Subsystem, every_machine, one_per_rack
+from feitian_sim.authority.loads.config import KeyRotationLoad
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem, every_machine, one_per_rack
 
 ZHONGKUI = Subsystem(
     name="zhongkui",
@@ -16,4 +17,9 @@ ZHONGKUI = Subsystem(
     roles={"zhongkui.authority": one_per_rack("servers", place=2), "zhongkui.agent": every_machine},
     elected=("zhongkui.authority",),
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(
+            KeyRotationLoad, "feitian_sim.authority.loads.key_rotation:KeyRotation", needs=("nuwa",), disruptive=True
+        ),
+    ),
 )

@@ -21,8 +21,6 @@ from feitian_sim.scenario.model import Scenario
 SAMPLING_TOLERANCE = 0.01
 #: Differences below this are rounding errors of floats.
 _ROUNDING = 1e-9
-#: Kinds of load whose requests are meant to be rejected, or that stop processes or revoke keys.
-_DISRUPTIVE_LOADS = ("attack", "wrong-requests", "maintenance", "key-rotation")
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +50,7 @@ def caused_by(scenario: Scenario) -> tuple[Category, ...]:
         scenario.check is not None,
         dayu is not None and (dayu.orders or dayu.bare),
         ace is not None and any(application.releases for application in ace.applications),
-        any(kind in _DISRUPTIVE_LOADS for kind in scenario.load_kinds),
+        any(kind.disruptive and kind.name in scenario.load_kinds for kind in scenario.known_load_kinds),
     )
     return ("failure",) if any(disruptions) else ()
 

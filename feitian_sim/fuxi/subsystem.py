@@ -6,11 +6,14 @@ from collections.abc import Collection, Iterator
 
 from feitian_sim.fuxi import metrics
 from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad, FuxiTraceLoad
+from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, MASTER_ROLE, TUBO_ROLE, WORKER_ROLE
 from feitian_sim.fuxi.scheduler.fairness import FAIRNESS, FairnessPolicy
 from feitian_sim.fuxi.scheduler.machine_choice import MACHINE_CHOICES, MachineChoice
 from feitian_sim.fuxi.scheduler.victim_choice import PREEMPTION, PreemptionPolicy
-from feitian_sim.runtime.subsystem import Choice, Number, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 
 
 def _features(config: FuxiConfig, subsystems: Collection[str]) -> Iterator[str]:
@@ -49,6 +52,16 @@ FUXI = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(FuxiJobsLoad, "feitian_sim.fuxi.loads.jobs:FuxiJobs", needs=("fuxi",), metrics=FUXI_LOAD_METRICS),
+        LoadKind(FuxiTraceLoad, "feitian_sim.fuxi.loads.jobs:FuxiTrace", needs=("fuxi",), metrics=FUXI_LOAD_METRICS),
+        LoadKind(
+            FuxiServiceLoad,
+            "feitian_sim.fuxi.loads.service:FuxiService",
+            needs=("fuxi", "pangu"),
+            metrics=FUXI_LOAD_METRICS,
+        ),
+    ),
     features=_features,
     stalled="feitian_sim.fuxi.stalls:stalled",
 )

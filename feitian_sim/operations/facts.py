@@ -12,3 +12,19 @@ class Ordered(Fact):
     operation: str
     action: str
     machine: str
+
+
+@fact("workloads.vacating_began", canonical=False, detail=True)
+class VacatingBegan(Fact):
+    """An operator has ordered that what tenants have on a machine's process of this role is moved elsewhere."""
+
+    role: str
+    machine: str
+
+
+@fact("workloads.vacating_ended", canonical=False, detail=True)
+class VacatingEnded(Fact):
+    """The operator was told that this is done."""
+
+    role: str
+    machine: str

@@ -9,9 +9,9 @@ from typing import Any
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import MILLISECOND
 from feitian_sim.kuafu.client import CallEvent
+from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
 from feitian_sim.operations.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import VacatingBegan, VacatingEnded
 
 Steps = Generator[Any, Any, None]
 #: How often the operator looks whether a paused process goes on.

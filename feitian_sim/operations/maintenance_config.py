@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, written
+from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
 
@@ -14,9 +15,14 @@ class MaintenanceLoad(Load):
     """An operator vacates the processes of a role and restarts them, one at a time, as an upgrade does."""
 
     kind: Literal["maintenance"]
-    role: Literal["ecs.host", "rds.agent", "ace.router"] = Field(description="The role whose processes are drawn.")
+    #: A role that a subsystem declares as ``drainable``; ``scenario/load_kinds.py`` fills in the choices.
+    role: str = Field(description="The role whose processes are drawn.")
     think: IntervalDistribution = Field(description="Pause before each process, in time units.")
     lasts: DurationDistribution = Field(
         default=written("0s"), description="Time from when a process is vacated to its restart; default 0s."
     )
     stop: Duration | None = Field(default=None, description="No process is begun with after this time. Default: the end.")
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return scope.subsystem_problems(self.role.partition(".")[0])

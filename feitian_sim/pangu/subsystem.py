@@ -5,10 +5,13 @@ from __future__ import annotations
 from feitian_sim.pangu import bottleneck_metrics, metrics, move_metrics, stripe_metrics
 from feitian_sim.pangu.batched import metrics as batched_metrics
 from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.config import AppendLoad, FileHistoryLoad, LogHistoryLoad, MixLoad, ReadLoad, WriteLoad
+from feitian_sim.pangu.loads.online_config import OnlineLoad
 from feitian_sim.pangu.placement import POLICIES, PlacementPolicy
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer
 from feitian_sim.pangu.survey import metrics as survey_metrics
-from feitian_sim.runtime.subsystem import Choice, Number, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 
 PANGU = Subsystem(
     name="pangu",
@@ -47,4 +50,15 @@ PANGU = Subsystem(
         *batched_metrics.METRICS,
         *bottleneck_metrics.METRICS,
     ),
+    loads=(
+        LoadKind(WriteLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+        LoadKind(ReadLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+        LoadKind(AppendLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+        LoadKind(MixLoad, "feitian_sim.pangu.loads.file_operations:FileLoad", needs=("pangu",)),
+        LoadKind(OnlineLoad, "feitian_sim.pangu.loads.online:OnlineProcesses", needs=("pangu",)),
+        LoadKind(FileHistoryLoad, "feitian_sim.pangu.loads.file_history:FileHistory", needs=("pangu",)),
+        LoadKind(LogHistoryLoad, "feitian_sim.pangu.loads.log_history:LogHistory", needs=("pangu",)),
+        LoadKind(BlockHistoryLoad, "feitian_sim.pangu.loads.block_history:BlockHistory", needs=("pangu",)),
+    ),
+    invalid_requests="feitian_sim.pangu.loads.invalid_requests:PanguTenant",
 )

@@ -45,6 +45,8 @@ class CellContext:
         self._policies = policies
         self.programs = programs if programs is not None else {}
         self.data_file = data_file
+        #: The subsystems built so far, by name.
+        self.subsystems: dict[str, Subsystem] = {}
         #: The cells so far, by their class.
         self.cells: dict[type[Any], Any] = {}
         #: Every process that a fault can reach.
@@ -75,6 +77,7 @@ class CellContext:
         """Build the cell of a subsystem and start its servers. ``options`` go to its builder."""
         for role, placement in subsystem.roles.items():
             self._machines[role] = [self.datacenter.machine(name) for name in placement(config, self._layout)]
+        self.subsystems[subsystem.name] = subsystem
         self.quorums += subsystem.quorums
         cell = resolved(subsystem.build)(self, config, **options)
         self.cells[type(cell)] = cell

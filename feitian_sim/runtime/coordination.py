@@ -52,6 +52,7 @@ NUWA = Subsystem(
     features=lambda config, _: ("members",) if config.changes_members else (),
     numbers=(Number("nuwa.sessions_count", "", ROLE, "Sessions of clients, as the server's state has them."),),
     metrics=(*log_metrics.METRICS, *metrics.METRICS),
+    invalid_requests="feitian_sim.workloads.nuwa.invalid_requests:NuwaTenant",
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.nuwa.messages:refusals_in",
 )

@@ -74,13 +74,17 @@ def every_machine(_: Any, layout: Layout) -> Sequence[str]:
     return (*every_server(_, layout), *layout.clients)
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class LoadKind:
     """One kind of load: its configuration with a tag ``kind``, the class that runs it, the subsystems that it needs."""
 
     config: type[BaseModel]
     run: Reference
     needs: tuple[str, ...] = ()
+    #: Metrics of the load itself. They are measured even if the scenario has no section for the subsystem.
+    metrics: tuple[Metric, ...] = ()
+    #: Whether it causes failures on purpose: its requests are meant to be rejected, or it disturbs other loads.
+    disruptive: bool = False
 
     @property
     def name(self) -> str:
@@ -148,8 +152,15 @@ class Subsystem:
     refusals: tuple[str, ...] = ()
     #: Finds such codes in an answer; an answer of another subsystem has none.
     refusals_in: Reference = lambda answer: ()
-    #: Kinds of load beside those of ``workloads/``.
+    #: The kinds of load in its ``loads/``.
     loads: tuple[LoadKind, ...] = ()
+    #: Its :class:`~feitian_sim.workloads.wrong_requests.tenant.Tenant`, which lets the load ``wrong-requests`` name it.
+    invalid_requests: Reference | None = None
+    #: Roles that the load ``maintenance`` can name. The cell registers each in ``CellContext.vacating``.
+    drainable: tuple[str, ...] = ()
+    #: Computes data that exists before the run, before any cell is built. Called with the ``CellContext``, and the
+    #: configurations of the subsystems and of the loads by name; returns keyword arguments for builders, by subsystem.
+    preload: Reference | None = None
     #: Names of its features that are configured, for invariants that judge only those.
     features: Callable[[Any, Collection[str]], Iterable[str]] = lambda config, names: ()
     #: Finds the work that had stopped making progress, in the tables of a finished run.

@@ -18,7 +18,6 @@ from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.plugins import imported_beside
-from feitian_sim.workloads.traces.opendc import fragments_name
 
 _READ_AT_ONCE_BYTES = 1 << 20
 #: The keys whose text is the name of a data file.
@@ -44,8 +43,9 @@ def input_hashes(
 
 
 def data_file_names(scenario: Scenario) -> Iterator[str]:
-    """The files that keys name, and those of published failure traces, which are known by their format."""
+    """The files that keys name or loads read, and published failure traces, which are known by their format."""
     yield from _files_in(scenario.model_dump(mode="json", by_alias=True))
+    yield from (file.name for load in scenario.load for file in load.data_files())
     for fault in scenario.faults:
         trace = getattr(fault, "trace", None)
         if trace is not None:
@@ -58,8 +58,6 @@ def _files_in(said: Any) -> Iterator[str]:
             if key in _FILE_KEYS:
                 yield from (name for name in (value if isinstance(value, list) else [value]) if isinstance(name, str))
             yield from _files_in(value)
-        if said.get("format") == "opendc" and isinstance(said.get("file"), str):
-            yield fragments_name(said["file"])
     elif isinstance(said, list):
         for value in said:
             yield from _files_in(value)

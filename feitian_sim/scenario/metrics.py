@@ -14,9 +14,10 @@ from feitian_sim.hardware import metrics as hardware
 from feitian_sim.kernel.metric import STATISTICS, Metric, kind_of, without_kind
 from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
-from feitian_sim.runtime.subsystem import Subsystem
-from feitian_sim.scenario import load_metrics as workloads
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem
+from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from feitian_sim.workloads import metrics as workloads
 
 
 class MetricTable:
@@ -87,14 +88,19 @@ class MetricTable:
         return f"there is no metric {name!r} (allowed: {shortened(beside or list(self._by_id))})"
 
 
-def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[Metric, ...]:
-    """All metrics as they are declared: within each subsystem what matters most is first."""
+def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> tuple[Metric, ...]:
+    """All metrics as they are declared: within each subsystem what matters most is first.
+
+    ``kinds`` are the kinds of load whose metrics are included; by default all that these subsystems allow.
+    """
     of_hardware = (*hardware.METRICS, *bottleneck_metrics.METRICS)
     of_subsystems = [metric for one in subsystems for metric in one.metrics]
-    return (*of_hardware, *kuafu.METRICS, *of_subsystems, *workloads.METRICS, *faults.METRICS)
+    # Several kinds may share a metric.
+    of_loads = {id(metric): metric for kind in kinds or load_kinds(subsystems) for metric in kind.metrics}.values()
+    return (*of_hardware, *kuafu.METRICS, *of_subsystems, *workloads.METRICS, *of_loads, *faults.METRICS)
 
 
 @cache
-def library(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> MetricTable:
+def library(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKind, ...] = ()) -> MetricTable:
     """The metrics of these subsystems, of the hardware, of Kuafu, of loads and of faults, by id."""
-    return MetricTable(declared(subsystems))
+    return MetricTable(declared(subsystems, kinds))

@@ -30,6 +30,7 @@ from feitian_sim.pangu.durability.config import DurabilityConfig
 from feitian_sim.pangu.subsystem import PANGU
 from feitian_sim.runtime.coordination import NUWA
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
+from feitian_sim.scenario.load_kinds import KINDS, LoadConfig, any_of, load_kinds
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.validation_config import ValidationConfig
 from feitian_sim.services.ace.config import AceConfig
@@ -46,7 +47,6 @@ from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.subsystem import RDS
 from feitian_sim.shennong.config import ShennongConfig
 from feitian_sim.shennong.subsystem import SHENNONG
-from feitian_sim.workloads.config import KINDS, LoadConfig, any_of
 
 
 class ExpectedFailure(StrictModel):
@@ -189,9 +189,9 @@ class Scenario(StrictModel):
         return self.pangu is not None and self.pangu.model == "batched"
 
     @property
-    def more_kinds(self) -> tuple[LoadKind, ...]:
-        """The kinds of load that subsystems bring."""
-        return tuple(kind for one in self.subsystems for kind in one.loads)
+    def known_load_kinds(self) -> tuple[LoadKind, ...]:
+        """All kinds of load that it could name."""
+        return load_kinds(self.subsystems)
 
     @property
     def load_kinds(self) -> tuple[str, ...]:
@@ -217,9 +217,9 @@ def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
         for one in subsystems
         if one.name not in Scenario.model_fields
     }
-    kinds = [kind for one in subsystems for kind in one.loads]
-    if kinds:
-        load: Any = any_of((*KINDS, *kinds))
+    kinds = load_kinds(subsystems)
+    if kinds != KINDS:
+        load: Any = any_of(kinds)
         keys["load"] = (tuple[load, ...], Scenario.model_fields["load"])
     if not keys and subsystems == SUBSYSTEMS:
         return Scenario

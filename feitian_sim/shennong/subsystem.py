@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Choice, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.subsystem import Choice, LoadKind, Subsystem, every_server, one_per_rack
 from feitian_sim.shennong import metrics
 from feitian_sim.shennong.config import ShennongConfig
+from feitian_sim.shennong.loads.config import DashboardHistoryLoad
 from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, MONITOR_ROLE
 from feitian_sim.shennong.rules import RULES
 from feitian_sim.shennong.rules.rule import Rule
@@ -23,6 +24,11 @@ SHENNONG = Subsystem(
     },
     elected=(MASTER_ROLE, MONITOR_ROLE, ANALYSIS_ROLE),
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(
+            DashboardHistoryLoad, "feitian_sim.shennong.loads.dashboard_history:DashboardHistory", needs=("shennong",)
+        ),
+    ),
     reads_accounts=True,
     choices=(Choice("shennong.rules", "alarm rule", RULES, Rule, ("judge", "limits")),),
 )

@@ -5,15 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Protocol, TypeVar, runtime_checkable
+from typing import Any, Protocol, TypeVar, runtime_checkable
 
-from feitian_sim.hardware import Machine, TrafficClass
+from feitian_sim.hardware import Machine
 from feitian_sim.kernel import Stream
 from feitian_sim.kernel.data_files import find_data_file
 from feitian_sim.kuafu import Endpoint
-from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.loads.files import DatasetFiles, Files, OwnFiles
-from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 
 T = TypeVar("T")
@@ -21,14 +18,14 @@ T = TypeVar("T")
 
 @dataclass
 class LoadContext:
-    """The platform, and the files and ports of all loads."""
+    """The platform, and the ports and shared state of all loads."""
 
     cells: CellContext
     base_dir: Path | None = None
     data_dirs: Sequence[Path] = ()
     #: The end of the run, where it is known.
     duration_ns: int | None = None
-    _own_files: dict[str, OwnFiles] = field(default_factory=dict)
+    _shared: dict[type[Any], Any] = field(default_factory=dict)
     _next_port: int = 100_000
 
     def __post_init__(self) -> None:
@@ -59,28 +56,16 @@ class LoadContext:
             for number in range(count)
         ]
 
-    def pangu_clients(self, load: str, count: int, traffic_class: TrafficClass = "normal") -> list[PanguClient]:
-        """Client processes ``load-0``, ``load-1``, ... of a load, on the client machines in turn."""
-        cell = self.cell(PanguCell)
-        return [
-            cell.client(self.client_machine(number), f"{load}-{number}", load, traffic_class) for number in range(count)
-        ]
-
     def ports(self, count: int) -> int:
         """The first of ``count`` ports that no other load uses, on any machine."""
         first = self._next_port
         self._next_port += count
         return first
 
-    def own_files(self, load: str) -> OwnFiles:
-        """The files that ``load`` makes."""
-        return self._own_files.setdefault(load, OwnFiles(self.sim))
-
-    def files(self, load: str, over: str) -> Files:
-        """The files that a load's ``over`` names."""
-        if over == "dataset":
-            return DatasetFiles(self.sim, self.cell(PanguCell))
-        return self.own_files(load if over == "own" else over)
+    def shared(self, kind: type[T]) -> T:
+        """The one instance of a class that all loads of the run share, created on first use."""
+        found: T = self._shared.setdefault(kind, kind())
+        return found
 
     def data_file(self, name: str) -> Path:
         """The path of a data file. Raises ScenarioError when it is nowhere."""

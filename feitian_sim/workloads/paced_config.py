@@ -12,6 +12,7 @@ from typing import Annotated, Any, Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, StrictModel, written
+from feitian_sim.workloads.lint import DataFile, LoadScope
 
 
 def weight(operations: str, default: float = 0) -> Any:
@@ -50,6 +51,15 @@ class Load(StrictModel):
     def features(self) -> tuple[str, ...]:
         """Names of what it does beyond every load of its kind, for invariants that judge only that."""
         return ()
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """Conflicts with the rest of the scenario, each with its remedy."""
+        return []
+
+    def data_files(self) -> list[DataFile]:
+        """The files that it reads; by default the one under the key ``file``."""
+        name = getattr(self, "file", None)
+        return [] if name is None else [DataFile(name)]
 
 
 class PacedLoad(Load):

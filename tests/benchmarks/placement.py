@@ -9,7 +9,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MissingDataError, Simulation
 from feitian_sim.scenario.load import data_dirs
 from feitian_sim.scenario.platform.loads import set_up
-from feitian_sim.workloads.config import PackingLoad
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 from tests.benchmarks.line import Line
 from tests.doubles.plain_context import context_of
 

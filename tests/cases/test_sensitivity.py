@@ -15,9 +15,10 @@ import numpy as np
 import pytest
 
 from feitian_sim.kernel.facts import FactBus
+from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
 from feitian_sim.scenario import Ran, build, load_text
-from feitian_sim.workloads.config import KINDS
-from feitian_sim.workloads.facts import Invoked, Returned, VacatingBegan, VacatingEnded
+from feitian_sim.scenario.load_kinds import KINDS
+from feitian_sim.workloads.facts import Invoked, Returned
 
 #: A result that responds grows by more than the first factor, and one that does not by less than the second.
 MIN_RESPONSE, MAX_SIDE_EFFECT = 1.05, 1.15

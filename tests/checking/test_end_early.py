@@ -20,8 +20,8 @@ from feitian_sim.kernel import SECOND, FactBus, Simulation
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 from feitian_sim.scenario import load
-from feitian_sim.workloads.history_config import NuwaHistoryLoad
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 
 _MS = SECOND // 1000
 _NUWA = Path(__file__).resolve().parents[2] / "scenarios" / "check" / "nuwa.yaml"

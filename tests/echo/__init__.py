@@ -4,5 +4,5 @@ It has two servers on machines of different racks. Nuwa elects one of them, the 
 ``nuwa://cell/echo``. When the leader dies, the other server is elected, and clients find it under the same name.
 
 Read :mod:`.subsystem` first: it declares everything that the platform needs to know. :mod:`.wiring` builds the cell,
-:mod:`.server` is one server, :mod:`.load` calls the service. The other files are what their names say.
+:mod:`.server` is one server, :mod:`.loads` calls the service. The other files are what their names say.
 """

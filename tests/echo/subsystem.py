@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
-from echo.config import EchoConfig, EchoLoad
+from echo.config import EchoConfig
 from echo.invariants import EchoesAreFaithful
+from echo.loads.config import EchoLoad
 from echo.metrics import METRICS
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 
@@ -15,6 +16,6 @@ ECHO = Subsystem(
     roles={"echo.server": one_per_rack("servers", place=0)},  # faults can name the role; `servers` is a key of EchoConfig
     metrics=METRICS,
     invariants=(EchoesAreFaithful,),
-    loads=(LoadKind(EchoLoad, "echo.load:EchoClients", needs=("echo",)),),
+    loads=(LoadKind(EchoLoad, "echo.loads.clients:EchoClients", needs=("echo",)),),
     build="echo.wiring:EchoCell",  # imported when a run is built
 )

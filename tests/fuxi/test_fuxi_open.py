@@ -13,11 +13,11 @@ import pytest
 from feitian_sim.fuxi.facts import AppEnded, AppSubmitted
 from feitian_sim.fuxi.job.application import QueueSampling
 from feitian_sim.fuxi.job.facts import JobStarted
+from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as LOAD_METRICS
 from feitian_sim.fuxi.metrics import METRICS
 from feitian_sim.kernel import Simulation
 from feitian_sim.kernel.metric import AtLeast, Tables, measure, most
 from feitian_sim.scenario import build, load_text
-from feitian_sim.scenario.load_metrics import METRICS as LOAD_METRICS
 
 Rows = tuple[str, list[tuple[Any, ...]]]
 SUBMITTED: Rows = ("time_s app app_kind user", [(0.0, "l.a", "job", "u"), (50.0, "l.b", "job", "u")])

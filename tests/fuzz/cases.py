@@ -22,16 +22,16 @@ from feitian_sim.pangu.placement import POLICIES
 from feitian_sim.runtime.lint import Problem, ScenarioProblems, dotted
 from feitian_sim.scenario import load_text
 from feitian_sim.scenario.invariants import known_ids
+from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.figures import FIGURES
-from feitian_sim.workloads.config import KINDS
 from tests.fuzz.values import KeyPath, Node, Values, kinds, schema
 
 #: Small traces and tables that scenarios refer to.
 DATA = Path(__file__).with_name("data")
 
 _SUBSYSTEMS = {subsystem.name: subsystem for subsystem in SUBSYSTEMS}
-_LOAD_NEEDS = {get_args(kind.config.model_fields["kind"].annotation)[0]: kind.needs for kind in KINDS}
+_LOAD_NEEDS = {kind.name: kind.needs for kind in KINDS}
 _FAULTS = {get_args(fault.model_fields["kind"].annotation)[0]: fault for fault in get_args(get_args(FaultConfig)[0])}
 _CODES = ("replicas-2", "replicas-3", "replicas-1", "rs-2-1", "rs-3-2", "rs-1-1", "lrc-2-1-1", "lrc-4-2-1")
 #: Faults beyond the assumptions of the protocols: they destroy or falsify stored data, or break the bound on clocks.

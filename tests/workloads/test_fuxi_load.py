@@ -12,13 +12,13 @@ from pydantic import TypeAdapter
 from started_loads import started
 
 from feitian_sim.fuxi.job.plan import JobPlan
+from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS as METRICS
 from feitian_sim.fuxi.wiring import FuxiCell
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import MILLISECOND, SECOND, FactTables, ScenarioError, Simulation
 from feitian_sim.kernel.metric import Tables, measure
 from feitian_sim.scenario.lint.loads import check_load, missing_files
-from feitian_sim.scenario.load_metrics import METRICS
-from feitian_sim.workloads.config import LoadConfig
+from feitian_sim.scenario.load_kinds import LoadConfig
 from feitian_sim.workloads.context import RunningLoad
 
 LOAD: TypeAdapter[Any] = TypeAdapter(LoadConfig)
@@ -227,8 +227,8 @@ def test_a_trace_without_any_job_for_these_machines_is_refused(tmp_path: Path) -
 def test_loads_of_jobs_need_fuxi_and_their_files(tmp_path: Path) -> None:
     """Said when the scenario is loaded, with what the file is."""
     load = LOAD.validate_python(trace(tmp_path))
-    assert "add the fuxi section" in check_load(0, [load], CLUSTER, ("nuwa",), has_dataset=False)[0]
-    assert check_load(0, [load], CLUSTER, ("nuwa", "fuxi"), has_dataset=False) == []
+    assert "add the fuxi section" in check_load(0, [load], CLUSTER, dict.fromkeys(["nuwa"]))[0]
+    assert check_load(0, [load], CLUSTER, dict.fromkeys(["nuwa", "fuxi"])) == []
     assert missing_files(load, tmp_path, ()) == []
     (message,) = missing_files(load, tmp_path / "elsewhere", ())
     assert "github.com/hsnlab/SLAMBUC" in message

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -10,7 +11,7 @@ from pydantic import TypeAdapter, ValidationError
 
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.scenario.lint.loads import check_load, load_names
-from feitian_sim.workloads.config import LoadConfig
+from feitian_sim.scenario.load_kinds import LoadConfig
 
 LOAD: TypeAdapter[Any] = TypeAdapter(LoadConfig)
 CLUSTER = ClusterConfig(racks=2, machines_per_rack=2)
@@ -80,7 +81,8 @@ def test_what_is_dumped_loads_to_the_same(fields: dict[str, Any]) -> None:
 
 
 def problems(*loads: Any, subsystems: Sequence[str] = ("pangu",), has_dataset: bool = True) -> list[str]:
-    return check_load(len(loads) - 1, loads, CLUSTER, subsystems, has_dataset=has_dataset)
+    configs = dict.fromkeys(subsystems, SimpleNamespace(dataset=object() if has_dataset else None))
+    return check_load(len(loads) - 1, loads, CLUSTER, configs)
 
 
 def test_a_load_needs_what_it_uses() -> None:

@@ -11,8 +11,8 @@ from pydantic import TypeAdapter
 
 from feitian_sim.kernel import SECOND, Simulation
 from feitian_sim.pangu.loads.operations import Operations, part_of
+from feitian_sim.scenario.load_kinds import LoadConfig
 from feitian_sim.workloads.arrival import Arrivals
-from feitian_sim.workloads.config import LoadConfig
 from feitian_sim.workloads.paced_config import ConstantArrival, PoissonArrival
 from feitian_sim.workloads.popularity import Chooser
 from feitian_sim.workloads.popularity_config import UniformPopularity, ZipfPopularity

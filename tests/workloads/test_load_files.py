@@ -13,7 +13,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter, Machine, TrafficClas
 from feitian_sim.kernel import SECOND, Fact, FactTables, ScenarioError, SimulatedError, Simulation, fact
 from feitian_sim.pangu.loads.file_operations import FileLoad
 from feitian_sim.pangu.wiring import PanguCell
-from feitian_sim.workloads.config import LoadConfig
+from feitian_sim.scenario.load_kinds import LoadConfig
 
 LOAD: TypeAdapter[Any] = TypeAdapter(LoadConfig)
 CLUSTER = ClusterConfig.model_validate({"racks": 1, "machines_per_rack": 1, "clients": {"machines": 3}})

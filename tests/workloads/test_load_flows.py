@@ -12,7 +12,7 @@ from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.hardware.metrics import METRICS
 from feitian_sim.kernel import HOUR, SECOND, FactTables, ScenarioError, Simulation
 from feitian_sim.kernel.metric import Tables, measure, most
-from feitian_sim.workloads.config import FlowsLoad
+from feitian_sim.workloads.hardware.config import FlowsLoad
 
 
 def test_flows_share_a_card_and_tell_when_they_finished(tmp_path: Path, sim: Simulation) -> None:

@@ -12,8 +12,8 @@ from started_loads import started
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import SECOND, FactTables, Simulation
 from feitian_sim.kernel.metric import Tables, measure, most
-from feitian_sim.scenario.load_metrics import METRICS
-from feitian_sim.workloads.config import RequestsLoad
+from feitian_sim.workloads.hardware.config import RequestsLoad
+from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS as METRICS
 
 SERVICE_S = 0.01
 

@@ -12,8 +12,8 @@ import feitian_sim
 from feitian_sim.hardware import ClusterConfig, DataCenter
 from feitian_sim.kernel import FactTables, ScenarioError, Simulation
 from feitian_sim.kernel.metric import Tables, measure
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 from feitian_sim.services.ecs.loads.packing_metrics import PACKING_METRICS
-from feitian_sim.workloads.config import PackingLoad
 
 AZURE = """\
 vm_id,arrive_s,request_batch,vcpus,memory_gb,life_lo_s,life_hi_s,censored

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
+from feitian_sim.authority.loads.config import KeyRotationLoad
 from feitian_sim.authority.messages import Rotate
 from feitian_sim.authority.trust_agent import AUTHORITY
-from feitian_sim.faults.attack.config import KeyRotationLoad
 from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.nuwa.wiring import NuwaCell

@@ -20,11 +20,13 @@ from feitian_sim.experiments.check.run_trial import BOOKS, UNHANDLED, Finding, j
 from feitian_sim.experiments.check.trial import Arena, Trial
 from feitian_sim.experiments.results.signals import raise_if_requested
 from feitian_sim.kernel import ScenarioError, Simulation
+from feitian_sim.scenario.load_kinds import KINDS
+from feitian_sim.workloads.history_config import HistoryLoad
 
 T = TypeVar("T")
 #: The most runs that a shrinker may use.
 BUDGET = 2000
-_HISTORIES = ("nuwa-history", "file-history", "table-history", "object-history", "dashboard-history")
+_HISTORIES = tuple(kind.name for kind in KINDS if issubclass(kind.config, HistoryLoad))
 _MS = 1_000_000
 #: Number of other seeds under which leaving out a fault is tried.
 _OTHER_SEEDS = 10

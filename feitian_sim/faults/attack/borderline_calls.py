@@ -25,6 +25,7 @@ from feitian_sim.authority.server import AUTHORITY_PORT
 from feitian_sim.authority.trust_agent import AUTHORITY, NEWS_PORT
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.faults.attack.config import AttackLoad
+from feitian_sim.faults.attack.facts import AttackAttempt
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import DAY, MILLISECOND
 from feitian_sim.kuafu import CallError, Need, ServiceCaller
@@ -37,7 +38,6 @@ from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT
 from feitian_sim.pangu.master.server import MASTER_PORT
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import AttackAttempt
 from feitian_sim.workloads.load_driver import Ended
 from feitian_sim.zhongkui import PERMISSIONS, Capability, Grant, KeyPair
 from feitian_sim.zhongkui.verify import LONGEST_CHAIN

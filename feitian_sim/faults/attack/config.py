@@ -1,4 +1,4 @@
-"""Configuration of ``attack``, a compromised machine, and ``key-rotation``, an operator who changes keys."""
+"""Configuration of ``attack``, a compromised machine."""
 
 from __future__ import annotations
 
@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from feitian_sim.kernel import Duration, written
+from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, Load
 
 #: All kinds of attempts.
@@ -52,13 +53,6 @@ class AttackLoad(Load):
     )
     stop: Duration | None = Field(default=None, description="No attempt begins after this time. Default: the end.")
 
-
-class KeyRotationLoad(Load):
-    """An operator replaces the authority's key at intervals, from a client's machine."""
-
-    kind: Literal["key-rotation"]
-    every: Duration = Field(gt=0, description="Interval between two orders, in time units.")
-    deadline: Duration = Field(
-        default=written("2s"), gt=0, description="Deadline of each order, in time units; default 2s. Source: chosen."
-    )
-    stop: Duration | None = Field(default=None, description="No order is given after this time. Default: the end.")
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return scope.machine_problems(self.machine)

@@ -19,6 +19,7 @@ from feitian_sim.authority.trust_agent import AUTHORITY
 from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.faults.attack.borderline_calls import LONG_NS, BorderlineCalls, Loot, refusal
 from feitian_sim.faults.attack.config import AttackLoad, Attempt
+from feitian_sim.faults.attack.facts import AttackAttempt
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import SECOND, Owner, Simulation
 from feitian_sim.kuafu import CallError, ServiceCaller
@@ -29,7 +30,6 @@ from feitian_sim.pangu.master.server import MASTER_PORT
 from feitian_sim.pangu.messages import DeleteFile
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import AttackAttempt
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.zhongkui import Capability, Grant, delegated, signed
 

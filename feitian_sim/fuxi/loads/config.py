@@ -6,8 +6,9 @@ from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
 
-from feitian_sim.fuxi.loads.job_templates import Choice
+from feitian_sim.fuxi.loads.job_templates import Choice, JobFile
 from feitian_sim.kernel import Bandwidth, Duration, DurationDistribution, Ratio, StrictModel, written
+from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Arrival, Load, PacedLoad
 from feitian_sim.workloads.traces import FORMATS
 
@@ -34,6 +35,11 @@ class FuxiJobsLoad(PacedLoad):
         description="The user stops a job that has not ended this long after it was accepted; it then counts as failed. "
         "Default: no limit.",
     )
+
+    def data_files(self) -> list[DataFile]:
+        """See :class:`Load`."""
+        jobs = [choice.job for choice in self.jobs]
+        return [DataFile(job.file, "It describes a job") for job in jobs if isinstance(job, JobFile)]
 
 
 class TraceWindow(StrictModel):
@@ -135,3 +141,7 @@ class FuxiTraceLoad(Load):
         if self.time_scale != 1 and (self.arrival is not None or self.clients is not None):
             raise ValueError("time_scale needs the trace's own times: leave out arrival and clients")
         return self
+
+    def data_files(self) -> list[DataFile]:
+        """See :class:`Load`."""
+        return [DataFile(name, f"It is {FORMATS[self.format].what_it_is}") for name in self.file]

@@ -13,6 +13,7 @@ from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
 
@@ -28,7 +29,7 @@ class BlockHistory:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
-        self._clients = context.pangu_clients(self.name, self.config.clients, "online")
+        self._clients = pangu_clients(context, self.name, self.config.clients, "online")
         numbers = range(self.config.clients)
         self._draws = [context.stream(self.name, f"client-{one}", "choice") for one in numbers]
         self._pauses = [context.stream(self.name, f"client-{one}", "think") for one in numbers]

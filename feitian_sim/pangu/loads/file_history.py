@@ -13,9 +13,10 @@ from __future__ import annotations
 from typing import Any
 
 from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation
+from feitian_sim.pangu.loads.config import FileHistoryLoad
+from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import FileHistoryLoad
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 
 #: Refusals that are results, because they say what the tree was like.
@@ -38,7 +39,7 @@ class FileHistory(HistoryOfSteps):
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
-        self._clients = context.pangu_clients(self.name, self.config.clients)
+        self._clients = pangu_clients(context, self.name, self.config.clients)
         numbers = range(self.config.clients)
         self._targets = [context.stream(self.name, f"client-{one}", "target") for one in numbers]
         self._content = self._sim.event()

@@ -15,12 +15,13 @@ from collections.abc import Generator
 from typing import Any, get_args
 
 from feitian_sim.kernel import SECOND, LoadComplete, SimulatedError, Simulation
+from feitian_sim.pangu.loads.config import AppendLoad, ReadLoad, WriteLoad
+from feitian_sim.pangu.loads.context import files, own_files
 from feitian_sim.pangu.loads.files import Files, OwnFiles
 from feitian_sim.pangu.loads.interface import FileClient
 from feitian_sim.pangu.loads.operations import FileLoadConfig, Op, Operations, Planned, part_of
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.arrival import Arrivals
-from feitian_sim.workloads.config import AppendLoad, ReadLoad, WriteLoad
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import OperationDropped
 from feitian_sim.workloads.popularity import Chooser
@@ -49,14 +50,14 @@ class FileLoad:
         self._sim: Simulation = context.sim
         self._cell = context.cell(PanguCell)
         self._machines = context.datacenter.client_machines
-        self._written: OwnFiles = context.own_files(self.name)
+        self._written: OwnFiles = own_files(context, self.name)
         # The files that loads may read ``over`` this one: for a mix, those that it writes.
         appends_alone = isinstance(self.config, AppendLoad)
         self._appended = self._written if appends_alone else OwnFiles(self._sim)
         self._sim.facts.subscribe("pangu.operation", self._note_report)
         self._sim.final_probes.append(self._tell_complete)
         over = getattr(self.config, "over", None)
-        self._read: Files | None = None if over is None else context.files(self.name, over)
+        self._read: Files | None = None if over is None else files(context, self.name, over)
         popularity = getattr(self.config, "popularity", None)
         if popularity is not None:
             self._choosers = {op: Chooser(popularity) for op in get_args(Op)}

@@ -6,6 +6,7 @@ from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
+from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
@@ -34,7 +35,7 @@ class PanguTenant(Tenant):
 
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
-        (self._client,) = context.pangu_clients(name, 1)
+        (self._client,) = pangu_clients(context, name, 1)
 
     def when_ready(self, then: Callable[[], object]) -> None:
         """See :class:`Tenant`."""

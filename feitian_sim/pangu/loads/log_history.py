@@ -14,9 +14,10 @@ from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguRefused
+from feitian_sim.pangu.loads.config import LogHistoryLoad
+from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import LogHistoryLoad
 
 _PAUSE_NS = 20 * MILLISECOND
 
@@ -33,7 +34,7 @@ class LogHistory:
         """See :class:`RunningLoad`."""
         self._sim: Simulation = context.sim
         self._context = context
-        self._clients = context.pangu_clients(self.name, self.config.logs * self.config.clients, "online")
+        self._clients = pangu_clients(context, self.name, self.config.logs * self.config.clients, "online")
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""

@@ -12,6 +12,7 @@ from typing import Any
 
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation, SizeDistribution, Stream
 from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.pangu.loads.mix_files import read_mix
 from feitian_sim.pangu.loads.online_config import MixFile, OnlineLoad, OnlineMix
 from feitian_sim.workloads.context import LoadContext
@@ -43,7 +44,7 @@ class OnlineProcesses:
         self._mix = mix
         self._processes = [
             _Process(client, self._sim, f"/{self.name}/{number}", self.config, mix)
-            for number, client in enumerate(context.pangu_clients(self.name, self.config.processes, "online"))
+            for number, client in enumerate(pangu_clients(context, self.name, self.config.processes, "online"))
         ]
         self._pace = Pace.of(context, self.name, self._begin, self.config)
         self._sim.final_probes.append(self._pace.tell_account)

@@ -14,6 +14,7 @@ from typing import Annotated, Any, Literal
 from pydantic import BeforeValidator, Discriminator, Field, Tag, model_validator
 
 from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
+from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import PacedLoad, weight
 
 
@@ -166,3 +167,7 @@ class OnlineLoad(PacedLoad):
         if self.file_size < self.block_size:
             raise ValueError("file_size must not be below block_size: a random access file has a block at least")
         return self
+
+    def data_files(self) -> list[DataFile]:
+        """See :class:`Load`."""
+        return [DataFile(self.mix.file)] if isinstance(self.mix, MixFile) else []

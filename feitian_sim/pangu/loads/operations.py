@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Literal, get_args
 
 from feitian_sim.kernel import SizeDistribution, Stream
-from feitian_sim.workloads.config import AppendLoad, MixLoad, ReadLoad, WriteLoad
+from feitian_sim.pangu.loads.config import AppendLoad, MixLoad, ReadLoad, WriteLoad
 
 Op = Literal["read", "write", "append", "snapshot", "truncate", "rename", "delete"]
 _OPS: tuple[Op, ...] = get_args(Op)

@@ -25,11 +25,13 @@ from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.pangu.config import PanguConfig, RepairConfig
+from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted
 from feitian_sim.runtime.packages.config import SpreadConfig
 from feitian_sim.scenario.changed_keys import changed_keys, models_in
+from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.services.ecs.config import EcsConfig
@@ -37,7 +39,6 @@ from feitian_sim.services.ecs.loads.config import InstancesLoad
 from feitian_sim.services.ots.loads.config import YcsbLoad
 from feitian_sim.services.rds.config import DatabaseConfig
 from feitian_sim.services.rds.loads.config import RdsOltpLoad
-from feitian_sim.workloads.config import KINDS, AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad

@@ -24,6 +24,7 @@ from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.config import FileHistoryLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.runtime.lint import KeyPath, Problem, shortened
@@ -71,7 +72,6 @@ from feitian_sim.services.odps.lint import loads_have_projects, projects_have_gr
 from feitian_sim.services.oss.lint import initial_data_fits, objects_are_possible
 from feitian_sim.services.ots.lint import loads_fit_tables, records_have_files, workers_have_room
 from feitian_sim.services.rds.lint import databases_are_possible, loads_have_databases
-from feitian_sim.workloads.history_config import FileHistoryLoad
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
 #: The keys that describe the parts and the kinds of machines.
@@ -253,15 +253,13 @@ def loads_make_sense(draft: Draft) -> Iterator[Problem]:
     if not draft.sound(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
         return
     scenario = draft.scenario
-    has_dataset = scenario.pangu is not None and scenario.pangu.dataset is not None
     for position, (path, _) in enumerate(draft.items("load")):
         for message in check_load(
             position,
             scenario.load,
             scenario.cluster,
             scenario.configured(),
-            has_dataset=has_dataset,
-            more_kinds=scenario.more_kinds,
+            scenario.known_load_kinds,
         ):
             about = next((key for key, start in _LOAD_KEYS if message.startswith(start)), None)
             yield draft.problem((*path, about) if about else path, message)

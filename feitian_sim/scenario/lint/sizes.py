@@ -15,19 +15,18 @@ from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.units import format_size, rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
+from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath, Problem
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.oss.loads.config import ObjectHistoryLoad, ObjectsLoad, ObjectTraceLoad
 from feitian_sim.services.oss.messages import MOST_PARTS, PutObject
 from feitian_sim.services.ots.keys import table_prefix
-from feitian_sim.services.ots.loads.config import YcsbLoad
+from feitian_sim.services.ots.loads.config import TableHistoryLoad, YcsbLoad
 from feitian_sim.services.ots.records import record_bytes
 from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
 from feitian_sim.services.rds.config import RecordsDataset
-from feitian_sim.workloads.config import AppendLoad, MixLoad
-from feitian_sim.workloads.history_config import LogHistoryLoad, ObjectHistoryLoad, TableHistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
 

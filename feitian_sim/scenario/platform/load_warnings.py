@@ -12,24 +12,26 @@ import numpy as np
 from feitian_sim.kernel import SECOND, FactTables
 from feitian_sim.kernel.metric import Column, Tables, rows
 from feitian_sim.runtime.load_requests import NOT_REQUESTS, has_requests, loads_of
+from feitian_sim.runtime.subsystem import LoadKind
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import PacedLoad
 
-#: Kinds of load whose requests are meant to be rejected, or that make none of their own.
-_UNCHECKED_KINDS = ("wrong-requests", "attack", "key-rotation", "maintenance")
 #: Operations by which a load prepares its files and buckets, by the kind of their facts.
 _SETUP_OPS = {"pangu.operation": ("create", "open", "make-directory"), "oss.operation": ("create-bucket",)}
 #: The kinds of requests that run as jobs. They may outlast a run, and make progress by the instances that end.
 _JOBS = ("fuxi.app_ended", "odps.statement")
 
 
-def load_warnings(loads: Sequence[Any], facts: FactTables, tables: Tables) -> Iterator[str]:
+def load_warnings(
+    loads: Sequence[Any], load_kinds: Sequence[LoadKind], facts: FactTables, tables: Tables
+) -> Iterator[str]:
     """A warning for each load that was due to start and has no successful request, with the reason."""
     kinds = [kind for kind in facts.kinds() if has_requests(kind, facts.column_names(kind))] if loads else []
+    disruptive = [kind.name for kind in load_kinds if kind.disruptive]
     for load, name in zip(loads, load_names(loads), strict=True):
         start_s = (getattr(load, "start", 0) + getattr(load, "warm", 0)) / SECOND
-        if getattr(load, "kind", "") not in _UNCHECKED_KINDS and start_s < tables.duration_s:
+        if getattr(load, "kind", "") not in disruptive and start_s < tables.duration_s:
             errors = _errors(load, name, kinds, tables)
             if errors is not None and (reason := _reason(load, name, errors, tables)):
                 yield f"load {name} completed nothing: {reason}"

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Sequence
 from pathlib import Path
 from typing import Any
 
@@ -10,7 +10,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import LoadKind, resolved
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.workloads.config import KINDS
+from feitian_sim.scenario.load_kinds import KINDS, kind_of
 from feitian_sim.workloads.context import LoadContext, RunningLoad
 
 
@@ -20,24 +20,23 @@ def set_up(
     data_dirs: Sequence[Path] = (),
     base_dir: Path | None = None,
     duration_ns: int | None = None,
-    more_kinds: Iterable[LoadKind] = (),
+    kinds: Sequence[LoadKind] = KINDS,
 ) -> list[RunningLoad]:
     """Set up all loads; ``start()`` each when the platform runs, ``check()`` each in the end.
 
-    ``duration_ns`` is the end of the run: a trace that begins later is refused. ``more_kinds`` are kinds of load beside
-    those of the table. Raises ScenarioError for bad input files. A load that is no configuration of a known kind but has
-    ``setup``, ``start`` and ``check`` itself is the user's own and runs as it is.
+    ``duration_ns`` is the end of the run: a trace that begins later is refused. Raises ScenarioError for bad input
+    files. A load that is no configuration of a known kind but has ``setup``, ``start`` and ``check`` itself is the user's
+    own and runs as it is.
     """
     context = LoadContext(cells, base_dir, data_dirs, duration_ns)
-    kinds = {kind.name: kind for kind in (*KINDS, *more_kinds)}
     running = [_running(load, name, kinds) for load, name in zip(loads, load_names(loads), strict=True)]
     for load in running:
         load.setup(context)
     return running
 
 
-def _running(load: Any, name: str, kinds: dict[str, LoadKind]) -> RunningLoad:
-    kind = kinds.get(str(getattr(load, "kind", "")))
+def _running(load: Any, name: str, kinds: Sequence[LoadKind]) -> RunningLoad:
+    kind = kind_of(load, kinds)
     if kind is not None:
         made: RunningLoad = resolved(kind.run)(load, name)
         return made

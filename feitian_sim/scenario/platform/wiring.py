@@ -45,10 +45,11 @@ from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
-from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.load import Loaded
+from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform import loads as workloads
@@ -81,18 +82,20 @@ class Ran:
     left_out: tuple[str, ...] = ()
     #: The configurations of the loads that ran.
     loads: Sequence[Any] = ()
+    #: All kinds of load that the scenario could name.
+    load_kinds: tuple[LoadKind, ...] = KINDS
 
     @property
     def warnings(self) -> tuple[str, ...]:
         """Warnings for the user: why it ended early, work that had stalled, and loads that completed nothing."""
         early = f"the run ended after {self.tables.duration_s:.0f} s: {self.ended_because}" if self.ended_because else ""
-        of_loads = load_warnings(self.loads, self.facts, self.tables)
+        of_loads = load_warnings(self.loads, self.load_kinds, self.facts, self.tables)
         return (*self.left_out, *filter(None, [early]), *in_words(self.tables), *of_loads)
 
     @property
     def metrics(self) -> dict[str, float]:
         """Every metric that has something to measure, for all and for single kinds of machines and faults."""
-        metrics = library(self.subsystems)
+        metrics = library(self.subsystems, self.load_kinds)
         return measure(metrics, self.tables) | measure_kinds(metrics, self.tables)
 
 
@@ -196,7 +199,7 @@ class Platform:
             loaded.data_dirs,
             loaded.base_dir,
             scenario.duration,
-            scenario.more_kinds,
+            scenario.known_load_kinds,
         )
         for begin in (*self.context.at_start, *(load.start for load in self.loads)):
             begin()
@@ -279,7 +282,8 @@ class Platform:
                     self.sim.emit(found)
         digests = self.sim.facts.digest(), self.sim.event_digest()
         loads = scenario.load if self.loads else ()
-        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads)
+        kinds = scenario.known_load_kinds
+        return Ran(self.facts, tables, *digests, scenario.measured, self.sim.ended_because, self.left_out, loads, kinds)
 
     def simulate(self) -> None:
         """Run to the end of the scenario. Raises InvariantError for the first invariant that did not hold."""

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack
+from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.services.ace import metrics
 from feitian_sim.services.ace.config import AceConfig
 from feitian_sim.services.ace.errors import SERVER_ERRORS
+from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 
 ACE = Subsystem(
@@ -25,6 +26,9 @@ ACE = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    loads=(LoadKind(WebLoad, "feitian_sim.services.ace.loads.web:WebVisitors", needs=("ace",)),),
+    invalid_requests="feitian_sim.services.ace.loads.invalid_requests:AceTenant",
+    drainable=(ROUTER_ROLE,),
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ace.messages:refusals_in",
     stalled="feitian_sim.services.ace.stalls:stalled",

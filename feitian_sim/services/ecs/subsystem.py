@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Choice, Number, Subsystem, every_server, one_per_rack
+from feitian_sim.runtime.subsystem import Choice, LoadKind, Number, Subsystem, every_server, one_per_rack
 from feitian_sim.services.ecs import metrics
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.errors import SERVER_ERRORS
+from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
+from feitian_sim.services.ecs.loads.packing_metrics import PACKING_METRICS
 from feitian_sim.services.ecs.placement import POLICIES, HostPolicy
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
@@ -32,6 +35,13 @@ ECS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(PackingLoad, "feitian_sim.services.ecs.loads.packing:InstancePacking", metrics=PACKING_METRICS),
+        LoadKind(InstancesLoad, "feitian_sim.services.ecs.loads.instances:InstanceUsers", needs=("ecs",)),
+        LoadKind(InstanceTraceLoad, "feitian_sim.services.ecs.loads.instances:InstanceTrace", needs=("ecs",)),
+    ),
+    invalid_requests="feitian_sim.services.ecs.loads.invalid_requests:EcsTenant",
+    drainable=(HOST_ROLE,),
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ecs.messages:refusals_in",
     build="feitian_sim.services.ecs.wiring:EcsCell",

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Number, Subsystem, one_per_rack
+from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, one_per_rack
 from feitian_sim.services.odps import metrics
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.errors import SERVER_ERRORS
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 from feitian_sim.services.odps.ports import MASTER_ROLE
 
 ODPS = Subsystem(
@@ -24,6 +25,8 @@ ODPS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    loads=(LoadKind(OdpsQueriesLoad, "feitian_sim.services.odps.loads.queries:QueryClients", needs=("odps",)),),
+    invalid_requests="feitian_sim.services.odps.loads.invalid_requests:OdpsTenant",
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.odps.messages:refusals_in",
     build="feitian_sim.services.odps.wiring:OdpsCell",

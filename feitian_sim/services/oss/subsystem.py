@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Subsystem, one_per_rack
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 from feitian_sim.services.oss import metrics
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.errors import SERVER_ERRORS
+from feitian_sim.services.oss.loads.config import ObjectHistoryLoad, ObjectsLoad, ObjectTraceLoad
 
 OSS = Subsystem(
     name="oss",
@@ -14,6 +15,13 @@ OSS = Subsystem(
     needs=("pangu", "ots"),
     roles={"oss.server": one_per_rack("servers", place=4)},
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(ObjectHistoryLoad, "feitian_sim.services.oss.loads.object_history:ObjectHistory", needs=("oss",)),
+        LoadKind(ObjectsLoad, "feitian_sim.services.oss.loads.objects:ObjectClients", needs=("oss",)),
+        LoadKind(ObjectTraceLoad, "feitian_sim.services.oss.loads.objects:ObjectTrace", needs=("oss",)),
+    ),
+    invalid_requests="feitian_sim.services.oss.loads.invalid_requests:OssTenant",
+    preload="feitian_sim.services.oss.loads.preload:preload_options",
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.oss.messages:refusals_in",
     build="feitian_sim.services.oss.wiring:OssCell",

@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from feitian_sim.runtime.subsystem import Number, Subsystem, every_server
+from feitian_sim.runtime.subsystem import LoadKind, Number, Subsystem, every_server
 from feitian_sim.services.rds import metrics
 from feitian_sim.services.rds.config import RdsConfig
 from feitian_sim.services.rds.errors import SERVER_ERRORS
+from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 from feitian_sim.services.rds.ports import AGENT_ROLE
 
 RDS = Subsystem(
@@ -23,6 +24,12 @@ RDS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
+    loads=(
+        LoadKind(RdsOltpLoad, "feitian_sim.services.rds.loads.oltp:OltpClients", needs=("rds",)),
+        LoadKind(RdsBankLoad, "feitian_sim.services.rds.loads.bank:BankClients", needs=("rds",)),
+    ),
+    invalid_requests="feitian_sim.services.rds.loads.invalid_requests:RdsTenant",
+    drainable=(AGENT_ROLE,),
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.rds.messages:refusals_in",
     stalled="feitian_sim.services.rds.stalls:stalled",

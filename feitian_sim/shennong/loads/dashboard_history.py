@@ -9,10 +9,10 @@ from __future__ import annotations
 from math import isnan
 
 from feitian_sim.runtime.leader_finder import LeaderFinder
+from feitian_sim.shennong.loads.config import DashboardHistoryLoad
 from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms, AskFigure, FigureOverTime
 from feitian_sim.shennong.wiring import ShennongCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import DashboardHistoryLoad
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 
 

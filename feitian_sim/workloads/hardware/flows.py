@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from feitian_sim.hardware import Flow, Machine
 from feitian_sim.kernel import LoadComplete, ScenarioError
-from feitian_sim.workloads.config import FlowsLoad
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import FlowFailed, FlowFinished, RequestEnded
+from feitian_sim.workloads.facts import RequestEnded
+from feitian_sim.workloads.hardware.config import FlowsLoad
+from feitian_sim.workloads.hardware.facts import FlowFailed, FlowFinished
 from feitian_sim.workloads.hardware.flow_rows import FlowRow, read_flows
 from feitian_sim.workloads.trace_span import outside_the_run
 

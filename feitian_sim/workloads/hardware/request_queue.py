@@ -8,9 +8,10 @@ from __future__ import annotations
 
 from feitian_sim.kernel import LoadComplete, Unfinished
 from feitian_sim.workloads.arrival import Arrivals
-from feitian_sim.workloads.config import RequestsLoad
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import RequestEnded, RequestServed
+from feitian_sim.workloads.facts import RequestEnded
+from feitian_sim.workloads.hardware.config import RequestsLoad
+from feitian_sim.workloads.hardware.facts import RequestServed
 
 
 class RequestQueue:

@@ -16,9 +16,9 @@ from feitian_sim.nuwa.facts import Operation
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import NuwaAccount
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.nuwa.config import NuwaLoad
+from feitian_sim.workloads.nuwa.facts import NuwaAccount
 
 
 class NuwaClients:

@@ -1,4 +1,4 @@
-"""Configuration of ``nuwa``: clients of the coordination service that read and write small files."""
+"""Configuration of ``nuwa`` and ``nuwa-history``: clients of the coordination service that read and write small files."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ from typing import Literal
 from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.workloads.history_config import HistoryLoad, unscripted
+from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import PacedLoad, weight
 
 
@@ -46,3 +48,35 @@ class NuwaLoad(PacedLoad):
         description="Size of each value, in size units; default 1KiB. Source: ZooKeeper, ATC 2010, sec. 5.1.",
     )
     session: Duration | None = Field(default=None, gt=0, description="Session timeout. Default: nuwa.session.")
+
+
+class NuwaHistoryRatios(StrictModel):
+    """Relative frequencies of Nuwa operations."""
+
+    put: float = weight("writes of a file", 4)
+    cas: float = weight("writes on condition of the version seen last (compare-and-set)", 1)
+    create: float = weight("creations", 2)
+    delete: float = weight("deletions", 0.5)
+    fresh: float = weight("linearizable reads from the leader", 3)
+    get: float = weight("reads from the client's own server", 1)
+    stat: float = weight("linearizable reads of the version", 0.5)
+    watch: float = weight("reads that set a watch", 0.5)
+    ephemeral: float = weight("creations of ephemeral files, deleted with the session", 0.5)
+    take: float = weight("takeovers of a shared ephemeral file: it is deleted, and created in the client's own session")
+
+
+class NuwaHistoryLoad(HistoryLoad):
+    """Clients of Nuwa whose operations are recorded as a history."""
+
+    kind: Literal["nuwa-history"]
+    ratios: NuwaHistoryRatios = Field(default_factory=NuwaHistoryRatios, description="Weights of the operations.")
+    session: Duration | None = Field(default=None, gt=0, description="Session timeout. Default: nuwa.session.")
+    opens_late: bool = Field(
+        default=False,
+        description="Whether the clients open their sessions at the start of the load; default false: the sessions "
+        "exist from the beginning.",
+    )
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return unscripted(self.script or (), self.clients, tuple(NuwaHistoryRatios.model_fields))

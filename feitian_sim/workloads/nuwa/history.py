@@ -16,8 +16,8 @@ from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import NuwaHistoryLoad
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
+from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 
 #: Refusals that are results, because they say what the state was.
 _TELLING = ("no-node", "exists", "bad-version", "not-empty")

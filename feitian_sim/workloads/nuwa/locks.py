@@ -18,7 +18,8 @@ from feitian_sim.nuwa.lock import Lock
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.fencing import FencedResource
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import LockAcquired, LockHeld, RequestEnded, ResourceTouched
+from feitian_sim.workloads.facts import RequestEnded
+from feitian_sim.workloads.nuwa.facts import LockAcquired, LockHeld, ResourceTouched
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
 
 _DEADLINE_NS = 5 * SECOND

@@ -21,11 +21,13 @@ from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.nuwa.discovery import Registration, directory_of
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.facts import (
+from feitian_sim.workloads.facts import OperationDropped
+from feitian_sim.workloads.load_driver import Ended, Pace
+from feitian_sim.workloads.rpc.config import Processes, RpcLoad
+from feitian_sim.workloads.rpc.facts import (
     Called,
     ConnectionsCounted,
     InboxFilled,
-    OperationDropped,
     RpcBegun,
     RpcEnded,
     RpcRun,
@@ -34,8 +36,6 @@ from feitian_sim.workloads.facts import (
     ServerMoved,
     ServerOver,
 )
-from feitian_sim.workloads.load_driver import Ended, Pace
-from feitian_sim.workloads.rpc.config import Processes, RpcLoad
 
 RPC_ROLE = "rpc.server"
 _MOST_SERVERS = 100_000

@@ -8,6 +8,7 @@ from pydantic import Field, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Size, StrictModel, written
 from feitian_sim.kuafu.load_balancing import BalanceName
+from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Arrival, Load
 
 
@@ -108,3 +109,16 @@ class RpcLoad(Load):
         if self.discovery is not None and self.counted_above is not None:
             raise ValueError("counted_above needs fanout: with discovery the connections are not known in advance")
         return self
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        problems = []
+        if self.discovery is not None and "nuwa" not in scope.configs:
+            problems.append("discovery finds servers through Nuwa: add the nuwa section to the scenario")
+        for machine in (*(self.callers.machines or ()), *(self.servers.machines or ())):
+            problems += scope.machine_problems(machine)
+        callers = self.callers.machines or ("all",)
+        servers = self.servers.machines or ("all",)
+        if self.discovery is None and len({*callers, *servers}) == 1 and scope.cluster.server_count == 1:
+            problems.append("callers call servers of other machines: there is only one machine")
+        return problems

@@ -5,5 +5,5 @@ are drawn from its service's table, each with the code that it must get. In the 
 it was made. A step whose answer decides nothing, such as a time-out, is repeated. The invariants of
 :mod:`feitian_sim.workloads.wrong_requests.invariants` judge the answers.
 
-Each service has one file here, with its fixture and its table.
+Each service has its fixture and its table in its ``loads/invalid_requests.py``, named by ``Subsystem.invalid_requests``.
 """

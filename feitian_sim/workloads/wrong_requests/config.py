@@ -7,6 +7,7 @@ from typing import Literal
 from pydantic import Field
 
 from feitian_sim.kernel import DurationDistribution, written
+from feitian_sim.workloads.lint import LoadScope
 from feitian_sim.workloads.paced_config import Load
 
 
@@ -14,9 +15,10 @@ class WrongRequestsLoad(Load):
     """A tenant sends requests that a service must refuse, and looks whether they have left an effect."""
 
     kind: Literal["wrong-requests"]
-    service: Literal["nuwa", "pangu", "ots", "oss", "ecs", "rds", "odps", "ace"] = Field(
-        description="The service that is asked. Of rds the first table of the first database that has tables is used, of "
-        "ace the first application without releases."
+    #: A subsystem that declares ``invalid_requests``; ``scenario/load_kinds.py`` fills in the choices.
+    service: str = Field(
+        description="The service that is asked. A service of databases uses the first table of the first database that "
+        "has tables; a service of applications, the first application without releases."
     )
     requests: int | None = Field(
         default=None,
@@ -26,3 +28,7 @@ class WrongRequestsLoad(Load):
     think: DurationDistribution = Field(
         default=written("500ms"), description="Pause before each request; default 500ms. Source: chosen."
     )
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return scope.subsystem_problems(self.service)

@@ -16,8 +16,6 @@ from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant
 #: Pause before a step is tried again.
 _AGAIN_NS = 300 * MILLISECOND
 
-_PACKAGES = {"nuwa": "workloads.nuwa", "pangu": "pangu.loads"}
-
 
 class WrongRequests:
     """Load of wrong requests: a tenant that sends one request at a time."""
@@ -30,11 +28,10 @@ class WrongRequests:
 
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
-        service = self.config.service
+        tenant = context.cells.subsystems[self.config.service].invalid_requests
+        assert tenant is not None, "the configuration accepts only services that declare one"
         self._sim = context.sim
-        self._tenant: Tenant = resolved(
-            f"feitian_sim.{_PACKAGES.get(service, f'services.{service}.loads')}.invalid_requests:{service.title()}Tenant"
-        )(context, self.name)
+        self._tenant: Tenant = resolved(tenant)(context, self.name)
         self._choices, self._pauses = (context.stream(self.name, "tenant", purpose) for purpose in ("choice", "think"))
 
     def start(self) -> None:

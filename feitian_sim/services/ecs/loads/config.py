@@ -8,8 +8,10 @@ from typing import Any, Literal
 from pydantic import Field, field_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, IntervalDistribution, Ratio, StrictModel, written
+from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 from feitian_sim.workloads.traces import INSTANCE_FORMATS
+from feitian_sim.workloads.traces.opendc import fragments_name
 
 
 class InstanceChanges(StrictModel):
@@ -137,3 +139,12 @@ class InstanceTraceLoad(Load):
         description="Share of its virtual processors that an instance keeps busy, where the trace does not say (ratio); "
         "default 20%. Source: as for ecs-instances.",
     )
+
+    def data_files(self) -> list[DataFile]:
+        """See :class:`Load`."""
+        return [DataFile(self.file), *companion_files(self.format, self.file)]
+
+
+def companion_files(trace_format: str, file: str) -> list[DataFile]:
+    """The files that are read along with a trace of instances."""
+    return [DataFile(fragments_name(file), derived=True)] if trace_format == "opendc" else []

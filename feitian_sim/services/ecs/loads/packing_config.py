@@ -8,7 +8,9 @@ from pydantic import BeforeValidator, Field, WithJsonSchema, field_validator, mo
 
 from feitian_sim.fuxi.job.program import is_reference
 from feitian_sim.kernel.units import parse_ratio
+from feitian_sim.services.ecs.loads.config import companion_files
 from feitian_sim.services.ecs.placement import policy_from
+from feitian_sim.workloads.lint import DataFile
 from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.traces import INSTANCE_FORMATS
 
@@ -83,3 +85,9 @@ class PackingLoad(Load):
         if self.order == "shuffled" and self.ask is None:
             raise ValueError("order: shuffled needs ask: without it instances come and go at their times")
         return self
+
+    def data_files(self) -> list[DataFile]:
+        """See :class:`Load`."""
+        trace = DataFile(self.file, f"It is {INSTANCE_FORMATS[self.format].what_it_is}")
+        hosts = [DataFile(self.hosts, "It lists the hosts")] if self.hosts is not None else []
+        return [trace, *hosts, *companion_files(self.format, self.file)]

@@ -6,8 +6,9 @@ from typing import Literal
 
 from pydantic import Field, model_validator
 
-from feitian_sim.kernel import Duration, SizeDistribution, StrictModel, written
+from feitian_sim.kernel import Duration, Size, SizeDistribution, StrictModel, written
 from feitian_sim.kernel.config_types import FileOrKeys
+from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 from feitian_sim.workloads.popularity_config import Popularity
 
@@ -109,3 +110,61 @@ class ObjectTraceLoad(Load):
     processes: int = Field(
         default=8, ge=1, description="Client processes that share the requests (count); default 8. Source: chosen."
     )
+
+
+class ObjectHistoryRatios(StrictModel):
+    """Relative frequencies of operations on objects."""
+
+    get: float = weight("reads of an object", 4)
+    part: float = weight("reads of a part of an object")
+    head: float = weight("questions for an object's entity tag")
+    put: float = weight("writes of an object", 3)
+    insert: float = weight("writes on condition that there is no such object", 1)
+    upload: float = weight("writes of a larger object in two parts", 1)
+    abort: float = weight("uploads that are given up after a part")
+    contested: float = weight("uploads whose completion races with an abort")
+    copy_: float = Field(
+        default=0, ge=0, alias="copy", description="Weight of copies of an object that stays as it is; default 0."
+    )
+    delete: float = weight("deletions of an object", 1)
+    list: float = weight("lists of all objects", 1)
+
+
+class ObjectHistoryLoad(HistoryLoad):
+    """Clients of OSS that work on the same few objects, whose operations are recorded as a history."""
+
+    kind: Literal["object-history"]
+    ratios: ObjectHistoryRatios = Field(default_factory=ObjectHistoryRatios, description="Weights of the operations.")
+    object_size: Size = Field(
+        default=written("40KiB"), gt=0, description="Size of an object that is written at once; default 40KiB."
+    )
+    part_size: Size = Field(
+        default=written("100KiB"),
+        gt=0,
+        description="Size of each of the two parts of an upload; default 100KiB. Source: the smallest that the service "
+        "takes.",
+    )
+    page: int = Field(
+        default=1000,
+        ge=1,
+        le=1000,
+        description="Objects on one page of a list (count); default 1000. Source: the most that the service allows.",
+    )
+    versioning: bool = Field(
+        default=False, description="Whether the bucket keeps the versions of its objects (no unit); default false."
+    )
+    delete_all: bool = Field(
+        default=False,
+        description="Whether all objects and the bucket are deleted when the last operation has ended (no unit); default "
+        "false. `feitian check` then looks for files that are left, so check.converge must be above "
+        "oss.space.collect_after and collect_every together.",
+    )
+
+    @property
+    def features(self) -> tuple[str, ...]:
+        """See :class:`Load`."""
+        return ("object-deletion",) if self.delete_all else ()
+
+    def key(self, number: int) -> str:
+        """The name of an object."""
+        return f"o{number}"

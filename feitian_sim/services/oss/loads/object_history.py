@@ -23,10 +23,10 @@ from feitian_sim.services.oss.errors import (
     UNCERTAIN,
     OssError,
 )
+from feitian_sim.services.oss.loads.config import ObjectHistoryLoad
 from feitian_sim.services.oss.messages import Conditions
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import ObjectHistoryLoad
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
 

@@ -3,6 +3,8 @@
 The properties have YCSB's names. They come from a property file of YCSB as it is, from one of its six core workloads by
 name, or from the scenario, which goes before both. A core workload is expanded when the scenario is read; a file is read
 when the load is set up.
+
+``table-history``, the load of the checker, is configured here too.
 """
 
 from __future__ import annotations
@@ -14,10 +16,11 @@ from typing import Any, Literal
 
 from pydantic import Field, ValidationError, model_validator
 
-from feitian_sim.kernel import ScenarioError, StrictModel
+from feitian_sim.kernel import ScenarioError, Size, StrictModel, written
 from feitian_sim.kernel.value_errors import value_in_words
 from feitian_sim.services.ots.config import TableConfig
-from feitian_sim.workloads.paced_config import PacedLoad
+from feitian_sim.workloads.history_config import HistoryLoad
+from feitian_sim.workloads.paced_config import PacedLoad, weight
 
 Distribution = Literal["uniform", "zipfian", "latest", "sequential"]
 CoreWorkload = Literal["a", "b", "c", "d", "e", "f"]
@@ -228,3 +231,37 @@ def read_properties(name: str, text: str) -> dict[str, Any]:
         key = str(wrong["loc"][0])
         raise ScenarioError(f"{name}:{lines[key]}: {key} {value_in_words(wrong)}") from None
     return {key: getattr(model, key) for key in found}
+
+
+class TableHistoryRatios(StrictModel):
+    """Relative frequencies of operations on rows."""
+
+    get: float = weight("reads of a row", 4)
+    put: float = weight("writes of a row", 3)
+    update: float = weight("writes of all cells of a row, which is made if there is none")
+    insert: float = weight("writes on condition that there is no such row", 1)
+    swap: float = weight("writes on condition that the row is as the client saw it last", 2)
+    delete: float = weight("deletions of a row", 1)
+    pair: float = weight("writes of two rows together", 1)
+    scan: float = weight("reads of all rows of a group", 1)
+    batch: float = weight("writes of a row in one batch with a write to another group, whose condition never holds")
+
+
+class TableHistoryLoad(HistoryLoad):
+    """Clients of OTS that work on the same few rows, whose operations are recorded as a history."""
+
+    kind: Literal["table-history"]
+    ratios: TableHistoryRatios = Field(default_factory=TableHistoryRatios, description="Weights of the operations.")
+    groups: int = Field(
+        default=2,
+        ge=1,
+        description="Number of groups into which the rows are spread; all rows of a group are in one partition (count); "
+        "default 2.",
+    )
+    row_size: Size = Field(
+        default=written("1kB"), gt=0, description="Size of a row; default 1kB. Source: the records of YCSB."
+    )
+
+    def key(self, number: int) -> str:
+        """The group and the name of a row."""
+        return f"g{number % self.groups}/r{number // self.groups}"

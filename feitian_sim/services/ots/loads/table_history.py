@@ -13,12 +13,12 @@ from feitian_sim.kernel import Simulation
 from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TIMEOUT, OtsError
+from feitian_sim.services.ots.loads.config import TableHistoryLoad
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Blob, Row
 from feitian_sim.services.ots.wiring import OtsCell, insist
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.history_config import TableHistoryLoad
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
-from echo.config import EchoLoad
 from echo.facts import Answered
+from echo.loads.config import EchoLoad
 from echo.messages import Echo, Say
 from feitian_sim.kuafu import ServiceCaller
 from feitian_sim.nuwa.wiring import NuwaCell

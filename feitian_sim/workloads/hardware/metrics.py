@@ -1,12 +1,8 @@
-"""Metrics of the loads themselves. What their operations took is measured by the part that serves them."""
+"""Metrics of the ``requests`` load."""
 
 from __future__ import annotations
 
-from feitian_sim.fuxi.loads.metrics import FUXI_LOAD_METRICS
-from feitian_sim.kernel.metric import Measured, Metric, Tables, count
-from feitian_sim.services.ecs.loads.packing_metrics import PACKING_METRICS
-from feitian_sim.services.ots.loads.metrics import YCSB_METRICS
-from feitian_sim.workloads.service_metrics import SERVICE_METRICS
+from feitian_sim.kernel.metric import Measured, Metric, Tables
 
 _REQUEST = "hardware.request"
 
@@ -20,17 +16,7 @@ def _responses(tables: Tables) -> Measured:
     return tables.durations(requests["waited_s"] + requests["service_s"] if requests else None, _REQUEST)
 
 
-METRICS: tuple[Metric, ...] = (
-    Metric(
-        "workloads.dropped_count",
-        "",
-        "Number of workloads.dropped facts: arrivals of open loads that were not begun.",
-        count("workloads.dropped"),
-        label="arrivals dropped by loads",
-        category="failure",
-        better="lower",
-        headline=True,
-    ),
+REQUEST_METRICS: tuple[Metric, ...] = (
     Metric(
         "workloads.request_wait_s",
         "s",
@@ -56,8 +42,4 @@ METRICS: tuple[Metric, ...] = (
         headline=("mean",),
         statistics=True,
     ),
-    *SERVICE_METRICS,
-    *FUXI_LOAD_METRICS,
-    *YCSB_METRICS,
-    *PACKING_METRICS,
 )

@@ -1,0 +1,24 @@
+"""Configuration of ``key-rotation``, an operator who changes keys."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from feitian_sim.kernel import (
+    Duration,
+    written,
+)
+from feitian_sim.workloads.paced_config import Load
+
+
+class KeyRotationLoad(Load):
+    """An operator replaces the authority's key at intervals, from a client's machine."""
+
+    kind: Literal["key-rotation"]
+    every: Duration = Field(gt=0, description="Interval between two orders, in time units.")
+    deadline: Duration = Field(
+        default=written("2s"), gt=0, description="Deadline of each order, in time units; default 2s. Source: chosen."
+    )
+    stop: Duration | None = Field(default=None, description="No order is given after this time. Default: the end.")

@@ -1,0 +1,15 @@
+"""Facts of the ``attack`` load."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import Fact, fact
+
+
+@fact("zhongkui.attempt")
+class AttackAttempt(Fact):
+    """A compromised machine made an attempt on a target; ``refused`` is the reason, empty if the attempt succeeded."""
+
+    load: str
+    attempt: str
+    target: str
+    refused: str

@@ -1,0 +1,211 @@
+"""Configuration of Pangu's file loads, and of its history loads of files and logs."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field, model_validator
+
+from feitian_sim.hardware import TrafficClass
+from feitian_sim.kernel import (
+    Duration,
+    DurationDistribution,
+    IntervalDistribution,
+    Size,
+    SizeDistribution,
+    StrictModel,
+    written,
+)
+from feitian_sim.workloads.history_config import HistoryLoad, unscripted
+from feitian_sim.workloads.lint import LoadScope
+from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
+from feitian_sim.workloads.popularity_config import Popularity
+
+_POPULARITY = "Which file: uniform (default), or {kind: zipf, exponent: 0.99}."
+
+
+class ClientLoad(PacedLoad):
+    """What the loads of Pangu clients share."""
+
+    traffic_class: TrafficClass = Field(
+        default="normal",
+        alias="class",
+        description="Class of its transfers on disks and network cards: online, normal or background (no unit); default "
+        "normal. Source: set by the experiment; cluster.sharing has the weights.",
+    )
+
+
+class WriteLoad(ClientLoad):
+    """New files, written from beginning to end."""
+
+    kind: Literal["write"]
+    file_size: SizeDistribution = Field(description="Size of each file: 1GiB, or a distribution.")
+    write_size: Size | None = Field(
+        default=None, gt=0, description="Bytes of each write request, one after the other. Default: a chunk each."
+    )
+
+
+class ReadLoad(ClientLoad):
+    """Reads of files that are there."""
+
+    kind: Literal["read"]
+    read_size: SizeDistribution | None = Field(
+        default=None, description="Bytes of each read, at a uniformly drawn offset. Default: the whole file."
+    )
+    over: str = Field(default="dataset", description="Whose files: dataset, or the name of a load. Default dataset.")
+    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return _over_problems(self.over, scope, writes=False)
+
+
+class AppendLoad(ClientLoad):
+    """Record appends to a few files that all clients share."""
+
+    kind: Literal["append"]
+    record_size: SizeDistribution = Field(description="Size of each record: 64KiB, or a distribution.")
+    files: int = Field(
+        default=1,
+        ge=1,
+        description="How many files the load creates and appends to; default 1. Source: the one shared log of "
+        "GFS, SOSP 2003, sec. 6.1.3.",
+    )
+    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+
+
+class MixRatios(StrictModel):
+    """Relative frequencies of operations."""
+
+    read: float = weight("reads")
+    write: float = weight("writes of new files")
+    append: float = weight("record appends")
+    snapshot: float = weight("snapshots of the files that are appended to")
+    truncate: float = weight("truncations of the files that are appended to, to a drawn size")
+    rename: float = weight("renamings of files written or snapshotted")
+    delete: float = weight("deletions of files written or snapshotted")
+
+    @model_validator(mode="after")
+    def _something(self) -> MixRatios:
+        if self.read + self.write + self.append <= 0:
+            raise ValueError("one of read, write and append needs a weight above 0")
+        if self.snapshot + self.truncate and not self.append:
+            raise ValueError("snapshot and truncate are for files that are appended to: append needs a weight above 0")
+        if self.rename + self.delete and not self.write + self.snapshot:
+            raise ValueError("rename and delete need files: write or snapshot needs a weight above 0")
+        return self
+
+
+class MixLoad(ClientLoad):
+    """Reads, writes and appends in given proportions."""
+
+    kind: Literal["mix"]
+    ratios: MixRatios = Field(description="Weights: {read: 0.8, write: 0.2}.")
+    file_size: SizeDistribution | None = Field(default=None, description="Needed when ratios.write is above 0.")
+    record_size: SizeDistribution | None = Field(default=None, description="Needed when ratios.append is above 0.")
+    read_size: SizeDistribution | None = Field(default=None, description="Of each read. Default: the whole file.")
+    files: int = Field(default=1, ge=1, description="How many files the appends go to. Default 1.")
+    over: str = Field(
+        default="dataset", description="Whose files are read: dataset, own, or the name of a load. Default dataset."
+    )
+    popularity: Popularity = Field(default=written("uniform"), description=_POPULARITY)
+
+    @model_validator(mode="after")
+    def _sizes_given(self) -> MixLoad:
+        if self.ratios.write and self.file_size is None:
+            raise ValueError("file_size is needed: ratios.write is above 0")
+        if self.ratios.append and self.record_size is None:
+            raise ValueError("record_size is needed: ratios.append is above 0")
+        return self
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return _over_problems(self.over, scope, writes=_writes(self)) if self.ratios.read > 0 else []
+
+
+class LogHistoryLoad(Load):
+    """Clients of Pangu that write log files, and take them over from each other while they are written."""
+
+    kind: Literal["log-history"]
+    logs: int = Field(default=1, ge=1, description="Number of log files (count); default 1.")
+    clients: int = Field(
+        default=2, ge=2, description="Number of clients that take a log over in turn, for each log (count); default 2."
+    )
+    record_size: SizeDistribution = Field(
+        default=written("4KiB"), description="Size of a record; default 4KiB. Source: a page, as databases log them."
+    )
+    outstanding: int = Field(
+        default=4, ge=1, description="Appends of a writer under way at once (count); default 4. Source: a group commit."
+    )
+    think: DurationDistribution = Field(
+        default=written("10ms"), description="Pause before the next append after one has ended; default 10ms."
+    )
+    keep: IntervalDistribution = Field(
+        default=written("1s"), description="Time after which the next client takes a log over; default 1s."
+    )
+    stop: Duration = Field(
+        gt=0, description="Then each log is taken over for the last time, read, sealed, and read again; no default."
+    )
+
+
+class FileHistoryRatios(StrictModel):
+    """Relative frequencies of file operations."""
+
+    create: float = weight("creations of empty files", 4)
+    rename: float = weight("renamings to another name", 2)
+    delete: float = weight("deletions", 2)
+    list: float = weight("listings of the directory", 2)
+    exists: float = weight("checks whether a file exists", 2)
+    write: float = weight("creations with content, as a snapshot of a file of file_size")
+    snapshot: float = weight("snapshots under another name")
+    truncate: float = weight("truncations to a drawn size")
+    size: float = weight("questions for the size")
+    read: float = weight("reads of a whole file")
+    undelete: float = weight("deleted files brought back, which needs pangu.reclaim_after")
+    open: float = weight("files opened to be written to alone")
+    close: float = weight("files closed again")
+    make_directory: float = weight("directories made")
+    remove_directory: float = weight("directories removed")
+
+
+class FileHistoryLoad(HistoryLoad):
+    """Clients of Pangu that work in one directory, whose operations are recorded as a history."""
+
+    kind: Literal["file-history"]
+    ratios: FileHistoryRatios = Field(default_factory=FileHistoryRatios, description="Weights of the operations.")
+    directories: int = Field(
+        default=0,
+        ge=0,
+        description="Number of directories below the load's own into which the files are spread (count); default 0.",
+    )
+    file_size: Size = Field(
+        default=written("256KiB"),
+        gt=0,
+        description="Size of the files made by ratios.write, at most a chunk, so that a read sees one moment; default "
+        "256KiB.",
+    )
+
+    def key(self, number: int) -> str:
+        """The path of a file below the load's directory."""
+        name = super().key(number)
+        return f"d{number % self.directories}/{name}" if self.directories else name
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return unscripted(self.script or (), self.clients, tuple(FileHistoryRatios.model_fields))
+
+
+def _over_problems(over: str, scope: LoadScope, *, writes: bool) -> list[str]:
+    if over == "dataset":
+        has_dataset = "pangu" in scope.configs and scope.configs["pangu"].dataset is not None
+        return [] if has_dataset else ["there is no dataset to read: add pangu.dataset, or say over: <name of a load>"]
+    if over == "own":
+        return [] if writes else ["over: own needs a load that also writes: a mix with ratios.write above 0"]
+    writers = [name for name, other in scope.loads if _writes(other)]
+    if over in writers:
+        return []
+    return [f"no load called {over!r} writes files (over: dataset, own{''.join(', ' + name for name in writers)})"]
+
+
+def _writes(load: object) -> bool:
+    return load.ratios.write > 0 if isinstance(load, MixLoad) else isinstance(load, WriteLoad | AppendLoad)

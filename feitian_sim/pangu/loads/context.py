@@ -1,0 +1,35 @@
+"""What loads of Pangu get from a :class:`LoadContext`: clients, and the files of all loads."""
+
+from __future__ import annotations
+
+from feitian_sim.hardware import TrafficClass
+from feitian_sim.pangu.client import PanguClient
+from feitian_sim.pangu.loads.files import DatasetFiles, Files, OwnFiles
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.workloads.context import LoadContext
+
+
+class _FilesByLoad(dict[str, OwnFiles]):
+    """The files that each load has written, by the name of the load."""
+
+
+def pangu_clients(
+    context: LoadContext, load: str, count: int, traffic_class: TrafficClass = "normal"
+) -> list[PanguClient]:
+    """Client processes ``load-0``, ``load-1``, ... of a load, on the client machines in turn."""
+    cell = context.cell(PanguCell)
+    return [
+        cell.client(context.client_machine(number), f"{load}-{number}", load, traffic_class) for number in range(count)
+    ]
+
+
+def own_files(context: LoadContext, load: str) -> OwnFiles:
+    """The files that ``load`` makes."""
+    return context.shared(_FilesByLoad).setdefault(load, OwnFiles(context.sim))
+
+
+def files(context: LoadContext, load: str, over: str) -> Files:
+    """The files that a load's ``over`` names."""
+    if over == "dataset":
+        return DatasetFiles(context.sim, context.cell(PanguCell))
+    return own_files(context, load if over == "own" else over)

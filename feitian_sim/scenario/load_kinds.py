@@ -1,0 +1,87 @@
+"""The kinds of load that a scenario can name: those that subsystems declare, and the few that none can.
+
+Nuwa, Kuafu and the hardware lie below ``workloads/``, and the other kinds listed here span several subsystems.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import cache
+from typing import TYPE_CHECKING, Annotated, Any, Literal, Union
+
+from pydantic import create_model
+
+from feitian_sim.faults.attack.config import AttackLoad
+from feitian_sim.faults.attack.metrics import ATTACK_METRICS
+from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.operations import maintenance_config
+from feitian_sim.runtime.subsystem import LoadKind, Subsystem
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from feitian_sim.workloads.hardware.config import FlowsLoad, RequestsLoad
+from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS
+from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad, NuwaLoad
+from feitian_sim.workloads.nuwa.lock_config import LockLoad
+from feitian_sim.workloads.nuwa.metrics import LOCK_METRICS, NUWA_METRICS
+from feitian_sim.workloads.paced_config import Load
+from feitian_sim.workloads.rpc.config import RpcLoad
+from feitian_sim.workloads.rpc.metrics import RPC_METRICS
+from feitian_sim.workloads.wrong_requests import config as wrong_requests_config
+
+_GENERAL = (
+    LoadKind(FlowsLoad, "feitian_sim.workloads.hardware.flows:FlowReplay"),
+    LoadKind(RequestsLoad, "feitian_sim.workloads.hardware.request_queue:RequestQueue", metrics=REQUEST_METRICS),
+    LoadKind(NuwaLoad, "feitian_sim.workloads.nuwa.clients:NuwaClients", needs=("nuwa",), metrics=NUWA_METRICS),
+    LoadKind(NuwaHistoryLoad, "feitian_sim.workloads.nuwa.history:NuwaHistory", needs=("nuwa",)),
+    LoadKind(LockLoad, "feitian_sim.workloads.nuwa.locks:LockClients", needs=("nuwa",), metrics=LOCK_METRICS),
+    LoadKind(RpcLoad, "feitian_sim.workloads.rpc.calls:RpcProcesses", metrics=RPC_METRICS),
+    LoadKind(
+        AttackLoad, "feitian_sim.faults.attack.load:Attack", needs=("nuwa",), metrics=ATTACK_METRICS, disruptive=True
+    ),
+)
+
+
+@cache
+def _with_choices(model: type[Load], key: str, choices: tuple[str, ...]) -> type[Load]:
+    """A subclass of the model that accepts only these values for a key."""
+    if not choices:
+        return model
+    fields: dict[str, Any] = {key: (Literal[choices], model.model_fields[key])}
+    return create_model(model.__name__, __base__=model, __doc__=model.__doc__, __module__=__name__, **fields)
+
+
+@cache
+def load_kinds(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[LoadKind, ...]:
+    """Every kind of load, in the order in which messages and ``explain`` list them."""
+    services = tuple(subsystem.name for subsystem in subsystems if subsystem.invalid_requests is not None)
+    roles = tuple(role for subsystem in subsystems for role in subsystem.drainable)
+    wrong_requests = _with_choices(wrong_requests_config.WrongRequestsLoad, "service", services)
+    maintenance = _with_choices(maintenance_config.MaintenanceLoad, "role", roles)
+    return (
+        *(kind for subsystem in subsystems for kind in subsystem.loads),
+        *_GENERAL,
+        LoadKind(wrong_requests, "feitian_sim.workloads.wrong_requests.load:WrongRequests", disruptive=True),
+        LoadKind(maintenance, "feitian_sim.operations.maintenance:Maintenance", disruptive=True),
+    )
+
+
+def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
+    """The kind of a configured load; None for a load of the user's own class."""
+    name = getattr(load, "kind", None)
+    return next((kind for kind in kinds if kind.name == name), None)
+
+
+def any_of(kinds: Iterable[LoadKind]) -> Any:
+    """The type of a load of any of these kinds, told apart by ``kind``."""
+    return Annotated[Union[tuple(kind.config for kind in kinds)], Deferred()]  # noqa: UP007
+
+
+#: The kinds of load of the built-in subsystems.
+KINDS = load_kinds(SUBSYSTEMS)
+# Pickle looks the generated models up by name in this module.
+WrongRequestsLoad, MaintenanceLoad = (kind.config for kind in KINDS[-2:])
+
+if TYPE_CHECKING:
+    LoadConfig = Load
+else:
+    #: Any load of a scenario.
+    LoadConfig = any_of(KINDS)

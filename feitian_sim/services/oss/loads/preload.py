@@ -1,0 +1,45 @@
+"""Preloading of the objects that loads read.
+
+Pangu places its preloaded files when it is built, before the services and loads that own them. So the objects, their
+index rows and the sizes of all their files are worked out first, and passed to the builders of the three cells.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import numpy as np
+
+from feitian_sim.pangu.master.namespace import dataset_path
+from feitian_sim.pangu.wiring import PanguCell
+from feitian_sim.runtime.cell_context import CellContext
+from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.oss.loads.objects import initial_buckets
+from feitian_sim.services.oss.preload import PreloadedObjects
+from feitian_sim.workloads.paced_config import Load
+
+
+def preload_options(
+    context: CellContext, configs: Mapping[str, Any], loads: Mapping[str, Load]
+) -> dict[str, dict[str, Any]]:
+    """See ``Subsystem.preload``; empty if no load has objects. Raises ScenarioError for unusable input files."""
+    object_loads = {name: load for name, load in loads.items() if isinstance(load, ObjectsLoad | ObjectTraceLoad)}
+    if not object_loads:
+        return {}
+
+    def path(number: int) -> str:
+        # Before Pangu is built only the length of a path is used, for the size of a row. All paths are equally long.
+        pangu = context.find(PanguCell)
+        return dataset_path(number) if pangu is None else pangu.service_file(number)
+
+    buckets = [bucket for name, load in object_loads.items() for bucket in initial_buckets(load, name, context)]
+    objects = PreloadedObjects(configs["oss"], buckets, path)
+    tables = objects.tables()
+    index_sizes = [size for table in tables for size in table.file_sizes_bytes(configs["ots"].storage.block)]
+    index_files = enumerate(index_sizes, start=len(objects.file_sizes_bytes))
+    return {
+        "pangu": {"service_files": np.concatenate([objects.file_sizes_bytes, np.array(index_sizes, dtype=np.int64)])},
+        "ots": {"service_tables": tables, "service_files": list(index_files)},
+        "oss": {"preloaded": objects},
+    }

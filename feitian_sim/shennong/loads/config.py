@@ -1,0 +1,34 @@
+"""Configuration of ``dashboard-history``."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from feitian_sim.kernel import (
+    Duration,
+    StrictModel,
+    written,
+)
+from feitian_sim.workloads.history_config import HistoryLoad
+from feitian_sim.workloads.paced_config import weight
+
+
+class DashboardHistoryRatios(StrictModel):
+    """Relative frequencies of questions to Shennong."""
+
+    figure: float = weight("questions for a figure over time, each of shennong.analysis.figures in turn", 2)
+    alarms: float = weight("questions for the alarms that fire", 1)
+
+
+class DashboardHistoryLoad(HistoryLoad):
+    """Users of Shennong that ask for figures and alarms, whose questions are recorded as a history."""
+
+    kind: Literal["dashboard-history"]
+    ratios: DashboardHistoryRatios = Field(
+        default_factory=DashboardHistoryRatios, description="Weights of the questions."
+    )
+    deadline: Duration = Field(
+        default=written("1s"), gt=0, description="Deadline of each question, in time units; default 1s. Source: chosen."
+    )

@@ -1,0 +1,44 @@
+"""Configuration of ``flows`` and ``requests``: loads on the hardware alone."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from feitian_sim.kernel import (
+    Duration,
+    DurationDistribution,
+    written,
+)
+from feitian_sim.workloads.lint import LoadScope
+from feitian_sim.workloads.paced_config import Arrival, Load
+
+
+class FlowsLoad(Load):
+    """Replay of a flow trace over the network alone: columns id, start_s, src, dst, bytes."""
+
+    kind: Literal["flows"]
+    file: str = Field(
+        description="CSV, plain or .gz; machines are numbered through the racks. Looked for beside the scenario, in "
+        "--data DIR, $FEITIAN_DATA, ../shared/data."
+    )
+    offset: Duration = Field(
+        default=written("0s"),
+        description="Time of the trace (start_s) at which the load starts; earlier flows are left out. Default 0s.",
+    )
+
+
+class RequestsLoad(Load):
+    """Requests to one machine's cores: a queue with c servers, for comparison with closed forms (M/M/c)."""
+
+    kind: Literal["requests"]
+    arrival: Arrival = Field(description="{kind: poisson, rate: 80/s}.")
+    service: DurationDistribution = Field(description="Time on a core: {kind: exponential, mean: 10ms}.")
+    machine: str = Field(default="r0/m0", description="Whose cores. Default r0/m0.")
+    stop: Duration | None = Field(default=None, description="No request arrives after this. Default: the end.")
+    limit: int | None = Field(default=None, ge=1, description="Requests in all. Default: no limit.")
+
+    def problems(self, scope: LoadScope) -> list[str]:
+        """See :class:`Load`."""
+        return scope.machine_problems(self.machine)

@@ -1,0 +1,45 @@
+"""What a load needs to validate itself against the rest of its scenario. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from difflib import get_close_matches
+from typing import Any, NamedTuple
+
+from feitian_sim.hardware.config import ClusterConfig
+
+
+class DataFile(NamedTuple):
+    """A file that a load reads."""
+
+    name: str
+    #: What the file is, for the message when it is missing.
+    about: str = ""
+    #: Whether the name is derived from another file's. Lint reports only missing files that the scenario names.
+    derived: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class LoadScope:
+    """The rest of the scenario, for ``Load.problems``."""
+
+    cluster: ClusterConfig
+    #: The configuration of each subsystem that runs, by name.
+    configs: Mapping[str, Any]
+    #: All loads, each with its name.
+    loads: Sequence[tuple[str, Any]]
+
+    def subsystem_problems(self, *needs: str) -> list[str]:
+        """A message for each of these subsystems that the scenario does not have."""
+        missing = [name for name in needs if name not in self.configs]
+        return [f"this load needs {name}: add the {name} section to the scenario" for name in missing]
+
+    def machine_problems(self, machine: str) -> list[str]:
+        """A message if the cluster has no such machine."""
+        known = [name for name, _ in self.cluster.inventory.named()]
+        if machine in known:
+            return []
+        near = get_close_matches(machine, known, n=1)
+        hint = f"; did you mean {near[0]}?" if near else ""
+        return [f"there is no machine {machine!r}{hint} (machines: {known[0]} ... {known[-1]})"]

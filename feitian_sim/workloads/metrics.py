@@ -1,0 +1,18 @@
+"""Metrics that all loads share. Those of one kind of load are in its ``LoadKind``."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel.metric import Metric, count
+
+METRICS: tuple[Metric, ...] = (
+    Metric(
+        "workloads.dropped_count",
+        "",
+        "Number of workloads.dropped facts: arrivals of open loads that were not begun.",
+        count("workloads.dropped"),
+        label="arrivals dropped by loads",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+)

@@ -1,0 +1,57 @@
+"""Facts of Nuwa's loads."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import Fact, fact
+
+
+@fact("nuwa.account")
+class NuwaAccount(Fact):
+    """Totals of a load of Nuwa clients at the end of a run.
+
+    ``lost``: files created or versions written that were acknowledged to a client, but that the servers do not have.
+    """
+
+    load: str
+    begun: int
+    succeeded: int
+    failed: int
+    made: int
+    lost: int
+
+
+@fact("nuwa.lock_acquired", canonical=False)
+class LockAcquired(Fact):
+    """A client of a lock load has acquired a lock, after waiting this long, sessions that ended meanwhile included."""
+
+    load: str
+    lock: str
+    owner: str
+    waited_ns: int
+
+
+@fact("nuwa.lock_held")
+class LockHeld(Fact):
+    """A client of a lock load no longer holds a lock, with the time it was held, and how it ended.
+
+    ``waited_ns``: from its request for the lock in the session in which it got it.
+    """
+
+    load: str
+    lock: str
+    owner: str
+    token: int
+    start_ns: int
+    waited_ns: int
+    how: str
+
+
+@fact("nuwa.resource_touched", canonical=False)
+class ResourceTouched(Fact):
+    """A resource protected by a lock was used with a fencing token, and accepted it or refused it as outdated."""
+
+    load: str
+    lock: str
+    owner: str
+    token: int
+    accepted: bool

@@ -1,0 +1,81 @@
+"""Metrics of the loads on Nuwa's files and locks."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel.metric import Measured, Metric, Tables, count, lasted, total
+
+_HELD = "nuwa.lock_held"
+_TOUCHED = "nuwa.resource_touched"
+
+
+def _waited_s(tables: Tables) -> Measured:
+    return tables.durations(tables.settled("nuwa.lock_acquired").get("waited_s"), _HELD, "wait")
+
+
+NUWA_METRICS: tuple[Metric, ...] = (
+    Metric(
+        "nuwa.acknowledged_lost_count",
+        "",
+        "Files created or versions written, each acknowledged to a client of a nuwa load, that the servers do not have "
+        "at the end of the run (nuwa.account: lost).",
+        total("nuwa.account", "lost"),
+        label="lost acknowledged Nuwa writes",
+        category="loss",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "nuwa.failed_count",
+        "",
+        "Operations of nuwa loads that ended with an error (nuwa.account: failed).",
+        total("nuwa.account", "failed"),
+        label="failed Nuwa operations",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+)
+
+LOCK_METRICS: tuple[Metric, ...] = (
+    Metric(
+        "nuwa.lock_wait_s",
+        "s",
+        "Time from a client's wish for a lock until it holds it, the time to open a session included "
+        "(nuwa.lock_acquired). A client that still waits at the end of the run counts with the time until then.",
+        _waited_s,
+        label="Nuwa lock wait",
+        category="duration",
+        better="lower",
+        headline=("p99",),
+        statistics=True,
+    ),
+    Metric(
+        "nuwa.lock_held_s",
+        "s",
+        "Time for which each lock was held, until it was released or its session was no longer certain (nuwa.lock_held). "
+        "A lock that is held at the end of the run counts with the time until then.",
+        lasted(_HELD, "start_s", "hold", settled=True),
+        label="Nuwa lock hold time",
+        category="duration",
+        statistics=True,
+    ),
+    Metric(
+        "nuwa.locks_lost_count",
+        "",
+        "Locks that their holder gave up because its session was no longer certain (nuwa.lock_held with how=lost).",
+        count(_HELD, if_any=_HELD, how="lost"),
+        label="lost Nuwa locks",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "nuwa.fenced_count",
+        "",
+        "Requests that guarded resources refused because a newer holder of the lock had used them "
+        "(nuwa.resource_touched).",
+        count(_TOUCHED, if_any=_TOUCHED, accepted=False),
+        label="fenced requests of lock holders",
+        category="failure",
+    ),
+)

@@ -1,0 +1,108 @@
+"""Facts of the ``rpc`` load."""
+
+from __future__ import annotations
+
+from feitian_sim.kernel import Fact, fact
+
+
+@fact("kuafu.call", canonical=False)
+class Called(Fact):
+    """A call of an rpc load ended: ``error`` is empty for a reply; ``measured``: whether it counts in the metrics."""
+
+    load: str
+    server: str
+    start_ns: int
+    error: str
+    measured: bool
+
+
+@fact("kuafu.server_began", canonical=False, detail=True)
+class ServerBegan(Fact):
+    """A server process of an rpc load begins to register under its service's name."""
+
+    service: str
+    address: str
+    balance: str
+
+
+@fact("kuafu.server_over", canonical=False, detail=True)
+class ServerOver(Fact):
+    """A server process of an rpc load has withdrawn its name, or is dead; ``serves``: whether it still answers."""
+
+    service: str
+    address: str
+    serves: bool
+
+
+@fact("kuafu.rpc_run", canonical=False, detail=True)
+class RpcRun(Fact):
+    """A server process of an rpc load begins to serve a request; ``repeatable``: running it twice does no harm."""
+
+    load: str
+    number: int
+    server: str
+    repeatable: bool
+
+
+@fact("kuafu.inbox_filled", canonical=False, detail=True)
+class InboxFilled(Fact):
+    """A server process of an rpc load received a request: the bytes that it holds unanswered, by its own count.
+
+    ``most_bytes``: the limit beyond which it should receive no more, except for a single larger request.
+    """
+
+    server: str
+    size_bytes: int
+    held_bytes: int
+    most_bytes: int
+
+
+@fact("kuafu.rpc_begun", canonical=False, detail=True)
+class RpcBegun(Fact):
+    """A call of an rpc load has begun. It must have ended at ``until_ns``."""
+
+    load: str
+    number: int
+    until_ns: int
+
+
+@fact("kuafu.rpc_ended", canonical=False, detail=True)
+class RpcEnded(Fact):
+    """A call of an rpc load ended for its caller: with an error, or with the answer to request ``answered``.
+
+    ``late_ns``: time since its deadline; negative if it ended before.
+    """
+
+    load: str
+    number: int
+    error: str
+    answered: int
+    late_ns: int
+
+
+@fact("kuafu.server_held", canonical=False)
+class ServerHeld(Fact):
+    """At the end of a run: the most request bytes that a server process of an rpc load ever held, and calls served."""
+
+    load: str
+    server: str
+    most_bytes: int
+    served: int
+
+
+@fact("kuafu.server_moved")
+class ServerMoved(Fact):
+    """A server of an rpc load ended on one machine, and another began on the next."""
+
+    load: str
+    origin: str
+    target: str
+
+
+@fact("kuafu.connections_counted")
+class ConnectionsCounted(Fact):
+    """Connections that the calls of an rpc load need, in total and at the busiest machine; no message was sent."""
+
+    load: str
+    total: int
+    most: int

@@ -1,0 +1,68 @@
+"""Metrics of the ``rpc`` load."""
+
+from __future__ import annotations
+
+import numpy as np
+
+from feitian_sim.kernel.metric import Measured, Metric, Tables, largest, lasted
+
+_CALL = "kuafu.call"
+
+_call_latency = lasted(_CALL, "start_s", "measured", settled=True, error="", measured=True)
+
+
+def _calls_per_s(tables: Tables) -> Measured:
+    latencies = _call_latency(tables)
+    return None if latencies is None else tables.per_s(len(latencies.ended))
+
+
+def _calls_failed(tables: Tables) -> Measured:
+    ended = tables.settled(_CALL, measured=True)
+    return float(np.sum(ended["error"] != "")) if ended else None
+
+
+RPC_METRICS: tuple[Metric, ...] = (
+    Metric(
+        "kuafu.rpc_latency_s",
+        "s",
+        "Time from call to reply of each call of the measured rpc loads that was answered after the warm-up "
+        "(kuafu.call). A call that had not ended counts with the time until the end of the run; failed calls are in "
+        "kuafu.rpc_failed_count.",
+        _call_latency,
+        label="RPC load latency",
+        category="duration",
+        better="lower",
+        headline=("p99",),
+        statistics=True,
+    ),
+    Metric(
+        "kuafu.rpc_per_s",
+        "1/s",
+        "Calls of the measured rpc loads answered, over the time after the warm-up.",
+        _calls_per_s,
+        label="RPC load throughput",
+        category="rate",
+        better="higher",
+        headline=True,
+    ),
+    Metric(
+        "kuafu.rpc_failed_count",
+        "",
+        "Calls of the measured rpc loads that ended with an error after the warm-up, after all retries (kuafu.call).",
+        _calls_failed,
+        label="failed calls of RPC loads",
+        category="failure",
+        better="lower",
+        headline=True,
+    ),
+    Metric(
+        "kuafu.server_held_bytes",
+        "B",
+        "The most bytes of unanswered requests that one server process of an rpc load held at any time "
+        "(kuafu.server_held).",
+        largest("most_bytes", "kuafu.server_held"),
+        label="peak backlog of an RPC server",
+        category="level",
+        better="lower",
+    ),
+)

@@ -1,0 +1,1 @@
+"""Loads of Echo: their configuration, and one file for each load."""

@@ -1,0 +1,22 @@
+"""Configuration of the load ``echo``."""
+
+from __future__ import annotations
+
+from typing import Literal
+
+from pydantic import Field
+
+from feitian_sim.kernel import (
+    Duration,
+    written,
+)
+from feitian_sim.workloads.paced_config import PacedLoad
+
+
+class EchoLoad(PacedLoad):
+    """Clients that send texts and wait for the echo."""
+
+    kind: Literal["echo"]
+    deadline: Duration = Field(
+        default=written("30s"), description="A client gives a call up after so long; default 30s. Source: chosen."
+    )
