@@ -53,13 +53,20 @@ FUXI = Subsystem(
     ),
     metrics=metrics.METRICS,
     loads=(
-        LoadKind(FuxiJobsLoad, "feitian_sim.fuxi.loads.jobs:FuxiJobs", needs=("fuxi",), metrics=FUXI_LOAD_METRICS),
+        LoadKind(
+            FuxiJobsLoad,
+            "feitian_sim.fuxi.loads.jobs:FuxiJobs",
+            needs=("fuxi",),
+            metrics=FUXI_LOAD_METRICS,
+            classes="feitian_sim.fuxi.loads.custom_classes:of_jobs",
+        ),
         LoadKind(FuxiTraceLoad, "feitian_sim.fuxi.loads.jobs:FuxiTrace", needs=("fuxi",), metrics=FUXI_LOAD_METRICS),
         LoadKind(
             FuxiServiceLoad,
             "feitian_sim.fuxi.loads.service:FuxiService",
             needs=("fuxi", "pangu"),
             metrics=FUXI_LOAD_METRICS,
+            classes="feitian_sim.fuxi.loads.custom_classes:of_service",
         ),
     ),
     features=_features,

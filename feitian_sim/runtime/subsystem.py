@@ -85,6 +85,9 @@ class LoadKind:
     metrics: tuple[Metric, ...] = ()
     #: Whether it causes failures on purpose: its requests are meant to be rejected, or it disturbs other loads.
     disruptive: bool = False
+    #: Yields a :class:`~feitian_sim.runtime.custom_classes.Named` for each user's class that a load names. Called with
+    #: the load's key path and configuration, the scenario as written, and a function that finds a data file by name.
+    classes: Reference | None = None
 
     @property
     def name(self) -> str:

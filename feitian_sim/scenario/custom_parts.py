@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.runtime.custom_classes import Named
 from feitian_sim.runtime.lint import KeyPath, Position, Problem, ScenarioProblems, dotted, in_order
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.plugins import OwnClass, instance_of, is_reference, load_class
@@ -37,20 +38,6 @@ class OwnPart:
     def create(self) -> Any:
         """A new object of the class for each run, so that runs share no state. Raises ScenarioProblems."""
         return instance_of(self.own, dict(self.options), self.position)
-
-
-@dataclass(frozen=True, slots=True)
-class Named:
-    """A class that a scenario names: its key and options, the class that it must extend, and the methods that it must
-    have."""
-
-    path: KeyPath
-    reference: str
-    options: Mapping[str, Any]
-    contract: str
-    methods: tuple[str, ...]
-    #: The key that messages point at, where it is not the path itself.
-    place: KeyPath = ()
 
 
 def named_by_parts(draft: Draft) -> Iterator[Named]:

@@ -26,7 +26,10 @@ from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.rpc.config import RpcLoad
 from feitian_sim.workloads.rpc.metrics import RPC_METRICS
 from feitian_sim.workloads.wrong_requests import config as wrong_requests_config
+from feitian_sim.kernel.metric import Metric
+from feitian_sim.workloads.metrics import METRICS
 
+#: Kinds that no subsystem can declare; :func:`load_kinds` adds two whose choices depend on the subsystems.
 _GENERAL = (
     LoadKind(FlowsLoad, "feitian_sim.workloads.hardware.flows:FlowReplay"),
     LoadKind(RequestsLoad, "feitian_sim.workloads.hardware.request_queue:RequestQueue", metrics=REQUEST_METRICS),
@@ -62,6 +65,12 @@ def load_kinds(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS) -> tuple[LoadKind
         LoadKind(wrong_requests, "feitian_sim.workloads.wrong_requests.load:WrongRequests", disruptive=True),
         LoadKind(maintenance, "feitian_sim.operations.maintenance:Maintenance", disruptive=True),
     )
+
+
+def load_metrics(kinds: Iterable[LoadKind]) -> tuple[Metric, ...]:
+    """The metrics of these kinds, from the lowest layer up. A metric that several kinds share is listed once."""
+    by_layer = sorted(kinds, key=lambda kind: kind not in _GENERAL)
+    return (*METRICS, *{id(metric): metric for kind in by_layer for metric in kind.metrics}.values())
 
 
 def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:

@@ -18,6 +18,7 @@ from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.load_kinds import load_kinds
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads import metrics as workloads
+from feitian_sim.scenario.load_kinds import load_metrics
 
 
 class MetricTable:
@@ -95,9 +96,8 @@ def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKi
     """
     of_hardware = (*hardware.METRICS, *bottleneck_metrics.METRICS)
     of_subsystems = [metric for one in subsystems for metric in one.metrics]
-    # Several kinds may share a metric.
-    of_loads = {id(metric): metric for kind in kinds or load_kinds(subsystems) for metric in kind.metrics}.values()
-    return (*of_hardware, *kuafu.METRICS, *of_subsystems, *workloads.METRICS, *of_loads, *faults.METRICS)
+    of_loads = load_metrics(kinds or load_kinds(subsystems))
+    return (*of_hardware, *kuafu.METRICS, *of_subsystems, *of_loads, *faults.METRICS)
 
 
 @cache

@@ -1,11 +1,13 @@
-"""Workloads: the load generators of a scenario.
+"""Workloads: the framework of load generators, and the loads of the systems below it.
 
 A load draws what to do and when, keyed by its name and the number of the client or arrival, and asks a client to do it;
-the client reports the operation as a fact. :mod:`.arrival` has the arrival times of open loads, :mod:`.load_driver`
-drives open and closed loads, :mod:`.operations` draws the operations on files and :mod:`.popularity` the file of each.
-:mod:`.online_load` is the small appends, reads and writes of online services, and :mod:`.mix_files` reads their mix from
-published files. :mod:`.flows` replays a flow trace over the network alone. :mod:`.request_queue` uses one machine's
-cores like a textbook queue.
+the client reports the operation as a fact. Each load is a configuration (:mod:`.paced_config`, :mod:`.history_config`)
+and a small class with ``setup``, ``start`` and ``check`` (:mod:`.context`).
 
-Each load is a small class with ``setup``, ``start`` and ``check``.
+:mod:`.arrival` has the arrival times of open loads, :mod:`.load_driver` drives open and closed loads, and
+:mod:`.popularity` draws their keys. :mod:`.history_recorder` records operations for the checker, :mod:`.traces` reads
+published traces, and :mod:`.wrong_requests` sends invalid requests to any service.
+
+A system keeps its loads in its own ``loads/`` and declares them in ``Subsystem.loads``. Nuwa, Kuafu and the hardware lie
+below this package, so their loads are here: :mod:`.nuwa`, :mod:`.rpc` and :mod:`.hardware`.
 """

@@ -122,7 +122,9 @@ class _Monitor:
             self._digests.append(result.digest)
             scenario = platform._loaded.scenario
             # Overload and absurd settings may cause failures, but never losses.
-            found = violations(library(scenario.measured, scenario.known_load_kinds), result.metrics, (*caused_by(scenario), "failure"))
+            found = violations(
+                library(scenario.measured, scenario.known_load_kinds), result.metrics, (*caused_by(scenario), "failure")
+            )
             if found:
                 raise _Finding(f"metric {found[0].metric}", "\n".join(map(str, found)))
             return result

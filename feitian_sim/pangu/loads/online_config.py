@@ -66,7 +66,7 @@ def _sizes(shares: Mapping[str, float]) -> dict[str, Any]:
     return {"kind": "empirical", "values": list(shares), "weights": list(shares.values())}
 
 
-#: The mixes that a scenario can name, as :func:`~feitian_sim.pangu.loads.mix_files.read_mix` has read them from the files.
+#: The mixes that a scenario can name, as :func:`~feitian_sim.pangu.loads.mix_files.read_mix` read them from the files.
 MIXES: Mapping[str, NamedMix] = MappingProxyType(
     {
         "oltp": NamedMix(

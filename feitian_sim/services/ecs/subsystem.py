@@ -36,7 +36,12 @@ ECS = Subsystem(
     ),
     metrics=metrics.METRICS,
     loads=(
-        LoadKind(PackingLoad, "feitian_sim.services.ecs.loads.packing:InstancePacking", metrics=PACKING_METRICS),
+        LoadKind(
+            PackingLoad,
+            "feitian_sim.services.ecs.loads.packing:InstancePacking",
+            metrics=PACKING_METRICS,
+            classes="feitian_sim.services.ecs.loads.custom_classes:of_packing",
+        ),
         LoadKind(InstancesLoad, "feitian_sim.services.ecs.loads.instances:InstanceUsers", needs=("ecs",)),
         LoadKind(InstanceTraceLoad, "feitian_sim.services.ecs.loads.instances:InstanceTrace", needs=("ecs",)),
     ),

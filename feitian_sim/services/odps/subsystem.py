@@ -25,7 +25,14 @@ ODPS = Subsystem(
         ),
     ),
     metrics=metrics.METRICS,
-    loads=(LoadKind(OdpsQueriesLoad, "feitian_sim.services.odps.loads.queries:QueryClients", needs=("odps",)),),
+    loads=(
+        LoadKind(
+            OdpsQueriesLoad,
+            "feitian_sim.services.odps.loads.queries:QueryClients",
+            needs=("odps",),
+            classes="feitian_sim.services.odps.loads.custom_classes:of_queries",
+        ),
+    ),
     invalid_requests="feitian_sim.services.odps.loads.invalid_requests:OdpsTenant",
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.odps.messages:refusals_in",

@@ -1,0 +1,80 @@
+"""Users' own classes that Fuxi's loads name; see ``LoadKind.classes``."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+from typing import Any
+
+from feitian_sim.fuxi.job.description import TaskConfig
+from feitian_sim.fuxi.job.program import is_reference
+from feitian_sim.fuxi.loads.config import FuxiJobsLoad
+from feitian_sim.fuxi.loads.custom_jobs import OwnJob
+from feitian_sim.fuxi.loads.job_templates import JobFile
+from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.runtime.custom_classes import Named, taken_apart
+from feitian_sim.runtime.lint import KeyPath
+
+#: The class that a user's own extends, with the methods that it must have.
+TASK = ("feitian_sim.fuxi.job.program.TaskProgram", ("compute_ns", "output_bytes"))
+JOB = ("feitian_sim.fuxi.job.program.JobProgram", ("describe",))
+ROLE = ("feitian_sim.fuxi.service.program.PartitionProgram", ("load",))
+HOTSPOT = ("feitian_sim.fuxi.service.hotspot.HotspotPolicy", ("relieve",))
+
+
+def of_jobs(path: KeyPath, load: FuxiJobsLoad, data: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
+    """The programs of the jobs and of their tasks."""
+    for number, choice in enumerate(load.jobs):
+        top = _written(data, (*path, "jobs", number))
+        yield from _of_job(data, top, choice.job, data_file)
+
+
+def of_service(path: KeyPath, load: FuxiServiceLoad, *_: object) -> Iterator[Named]:
+    """The programs of the roles, and the hot-spot policy."""
+    service = load.service
+    for name, role in service.roles.items():
+        if is_reference(role.program):
+            yield Named((*path, "service", "roles", name, "program"), role.program, {}, *ROLE)
+    if service.partitions is not None and is_reference(service.partitions.hot.kind):
+        yield Named((*path, "service", "partitions", "hot", "kind"), service.partitions.hot.kind, {}, *HOTSPOT)
+
+
+def _of_job(data: Any, top: KeyPath, job: Any, data_file: Callable[[str], Path]) -> Iterator[Named]:
+    if isinstance(job, OwnJob):
+        said = _at(data, top)
+        place = (*top, "kind") if isinstance(said, Mapping) and is_reference(said.get("kind")) else (*top, "program")
+        yield Named(top, job.program, job.options, *JOB, place)
+        return
+    if isinstance(job, JobFile):
+        try:
+            tasks: Mapping[str, Any] = job.read(data_file(job.file)).tasks
+        except ScenarioError:
+            # The load reports it when it reads the file for the run.
+            return
+        yield from _of_tasks(tasks, (*top, "file"), at_file=True)
+    elif hasattr(job, "tasks"):
+        yield from _of_tasks(job.tasks, (*top, "tasks"))
+    else:
+        yield from _of_tasks({name: getattr(job, name) for name in type(job).model_fields}, top)
+
+
+def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False) -> Iterator[Named]:
+    for name, task in tasks.items():
+        if isinstance(task, TaskConfig) and task.program is not None:
+            reference, options = taken_apart(task.program)
+            place = (*path, name, "program")
+            yield Named(place, reference, options, *TASK, path if at_file else place)
+
+
+def _written(data: Any, number: KeyPath) -> KeyPath:
+    """A job stands under ``job``, or by itself."""
+    said = _at(data, number)
+    return (*number, "job") if isinstance(said, Mapping) and "job" in said else number
+
+
+def _at(data: Any, path: KeyPath) -> Any:
+    said = data
+    for part in path:
+        said = said[part]
+    return said

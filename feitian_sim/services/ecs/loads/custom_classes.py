@@ -1,0 +1,21 @@
+"""Users' own classes that the loads of ECS name; see ``LoadKind.classes``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from feitian_sim.fuxi.job.program import is_reference
+from feitian_sim.runtime.custom_classes import Named, taken_apart
+from feitian_sim.runtime.lint import KeyPath
+from feitian_sim.services.ecs.loads.packing_config import PackingLoad
+
+#: The class that a user's own extends, with the methods that it must have.
+HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
+
+
+def of_packing(path: KeyPath, load: PackingLoad, *_: object) -> Iterator[Named]:
+    """The host policy."""
+    reference, options = taken_apart(load.policy)
+    if is_reference(reference):
+        top = (*path, "policy")
+        yield Named(top, reference, options, *HOST_POLICY, (*top, "kind") if options else top)

@@ -1,0 +1,20 @@
+"""Users' own classes that the loads of ODPS name; see ``LoadKind.classes``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from feitian_sim.runtime.custom_classes import Named
+from feitian_sim.runtime.lint import KeyPath
+from feitian_sim.services.odps.config import PROGRAM_STATEMENT
+from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
+
+#: The class that a user's own extends, with the methods that it must have.
+MAP_REDUCE = ("feitian_sim.services.odps.map_reduce.MapReduceProgram", ("map", "reduce"))
+
+
+def of_queries(path: KeyPath, load: OdpsQueriesLoad, *_: object) -> Iterator[Named]:
+    """The MapReduce programs."""
+    for name, text in load.queries.items():
+        if (found := PROGRAM_STATEMENT.match(text)) is not None:
+            yield Named((*path, "queries", name), found[1], {}, *MAP_REDUCE)
