@@ -14,11 +14,13 @@ from pydantic import create_model
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.metrics import ATTACK_METRICS
 from feitian_sim.kernel.deferred import Deferred
+from feitian_sim.kernel.metric import Metric
 from feitian_sim.operations import maintenance_config
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.workloads.hardware.config import FlowsLoad, RequestsLoad
 from feitian_sim.workloads.hardware.metrics import REQUEST_METRICS
+from feitian_sim.workloads.metrics import METRICS
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad, NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad
 from feitian_sim.workloads.nuwa.metrics import LOCK_METRICS, NUWA_METRICS
@@ -26,8 +28,6 @@ from feitian_sim.workloads.paced_config import Load
 from feitian_sim.workloads.rpc.config import RpcLoad
 from feitian_sim.workloads.rpc.metrics import RPC_METRICS
 from feitian_sim.workloads.wrong_requests import config as wrong_requests_config
-from feitian_sim.kernel.metric import Metric
-from feitian_sim.workloads.metrics import METRICS
 
 #: Kinds that no subsystem can declare; :func:`load_kinds` adds two whose choices depend on the subsystems.
 _GENERAL = (

@@ -15,10 +15,8 @@ from feitian_sim.kernel.metric import STATISTICS, Metric, kind_of, without_kind
 from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem
-from feitian_sim.scenario.load_kinds import load_kinds
+from feitian_sim.scenario.load_kinds import load_kinds, load_metrics
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.workloads import metrics as workloads
-from feitian_sim.scenario.load_kinds import load_metrics
 
 
 class MetricTable:
