@@ -9,6 +9,7 @@ from __future__ import annotations
 import json
 import math
 import os
+import re
 from itertools import count
 from pathlib import Path
 
@@ -65,16 +66,17 @@ def write_run(folder: Path, number: int, done: Done) -> None:
         remove(folder, path.name)
 
 
+def answer_files(tables: Tables) -> dict[str, str]:
+    """The answer of each query by the name of its file, ``LOAD.NAME.csv``."""
+    found = zip(*(tables.column(_ANSWER, column).tolist() for column in ("load", "name", "text")), strict=True)
+    # A name may have characters that no file may have.
+    return {re.sub(r"[^\w.-]", "_", f"{load}.{name}.csv"): text for load, name, text in found}
+
+
 def _write_answers(path: Path, tables: Tables) -> None:
-    """Write each answer as ``LOAD.NAME.csv``."""
-    found = tables.columns(_ANSWER)
-    if not found:
-        return
-    make_folder(path.parent, path.name)
-    for load, name, text in zip(*(found[column].tolist() for column in ("load", "name", "text")), strict=True):
-        # A name may have characters that no file may have.
-        plain = "".join(one if one.isalnum() or one in "-_." else "_" for one in f"{load}.{name}")
-        write_file(path, f"{plain}.csv", text)
+    for name, text in answer_files(tables).items():
+        make_folder(path.parent, path.name)
+        write_file(path, name, text)
 
 
 def finished_runs(folder: Path) -> list[Path]:

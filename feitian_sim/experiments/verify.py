@@ -1,18 +1,22 @@
-"""``feitian verify``: repeats the runs of a results folder and compares the digests."""
+"""``feitian verify``: repeats the runs of a results folder and compares digests, metrics and answers."""
 
 from __future__ import annotations
 
+import math
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from pathlib import Path
 
 from feitian_sim.experiments.confinement import confined
-from feitian_sim.experiments.manifest import file_hash, versions
+from feitian_sim.experiments.manifest import RunRecord, file_hash, versions
 from feitian_sim.experiments.progress import Listener, ProgressReporter
 from feitian_sim.experiments.repetition import all_loaded_again, made
 from feitian_sim.experiments.results import Results
-from feitian_sim.experiments.single_run import run_once
+from feitian_sim.experiments.run_folder import answer_files, read_record
+from feitian_sim.experiments.single_run import Done, run_once
 from feitian_sim.experiments.study import points_of
-from feitian_sim.kernel import SECOND
+from feitian_sim.experiments.summary import estimates
+from feitian_sim.kernel import SECOND, EnvironmentRefusal
 from feitian_sim.trust import replaying
 
 
@@ -56,20 +60,35 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
     manifest = results.manifest
     compared: list[Compared] = []
     changed = dict.fromkeys(_changed(results))
-    points = [point.overrides for point in points_of(manifest.get("axes") or {})]
+    is_durability = (results.directory / "durability.json").is_file()
+    runs = [] if is_durability else made(results)
+    points = list(dict.fromkeys(run.overrides for run in runs))
+    points = points or [point.overrides for point in points_of(manifest.get("axes") or {})]
     scenarios = dict(zip(points, all_loaded_again(results, points), strict=True))
-    if (results.directory / "durability.json").is_file():
+    if is_durability:
         from feitian_sim.experiments.durability.study import repeated_digest
 
         # One digest is over all figures of such a study.
         compared.append(Compared(0, results.digest, repeated_digest(results.directory, manifest)))
-    for position, run in enumerate([] if compared else made(results)):
+    elif not runs:
+        raise EnvironmentRefusal(f"{results.directory} lists no finished run, so there is nothing to verify")
+    records: list[RunRecord] = []
+    for position, run in enumerate(runs):
         loaded = scenarios[run.overrides]
         now, then = loaded.inputs, manifest.get("inputs", {})
         changed.update(dict.fromkeys(name for name, text in then.items() if now.get(name, text) != text))
         reporter = ProgressReporter(listener, len(results.digests), loaded.scenario.duration / SECOND)
-        repeated = run_once(loaded, run.number, reporter, position).record.digest
-        compared.append(Compared(position, run.digest, repeated))
+        done = run_once(loaded, run.number, reporter, position)
+        records.append(done.record)
+        compared.append(Compared(position, run.digest, done.record.digest))
+        if compared[-1].same:
+            changed.update(
+                dict.fromkeys(str(path.relative_to(results.directory)) for path in _differing(run.folder, done))
+            )
+    if records and not manifest.get("axes") and not results.interrupted and all(run.same for run in compared):
+        stored = {row["name"]: row["value"] for row in results.document["metrics"] if row["value"] is not None}
+        if not _agree(stored, {estimate.name: estimate.value for estimate in estimates(records, {})}):
+            changed["summary.json"] = None
     return Verification(
         results.name,
         results.directory,
@@ -77,6 +96,26 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
         tuple(changed),
         tuple(_other_versions(manifest.get("versions", {}))),
     )
+
+
+def _differing(folder: Path, done: Done) -> Iterator[Path]:
+    """The files of a stored run whose metrics or answers are not those of its repetition.
+
+    The manifest's hashes cannot show this: whoever edits a file can update them.
+    """
+    record = read_record(folder)
+    if record is None or not _agree(record.metrics, done.record.metrics):
+        yield folder / "summary.json"
+    for name, text in answer_files(done.tables).items():
+        path = confined(folder, f"answers/{name}")
+        if not path.is_file() or path.read_bytes() != text.encode():
+            yield path
+
+
+def _agree(stored: Mapping[str, float], repeated: Mapping[str, float]) -> bool:
+    """Whether the values that both have are equal up to rounding; another version may have other metrics."""
+    pairs = ((value, repeated[name]) for name, value in stored.items() if name in repeated)
+    return all(math.isclose(*pair, rel_tol=1e-9, abs_tol=1e-12) for pair in pairs if all(map(math.isfinite, pair)))
 
 
 def _changed(results: Results) -> list[str]:

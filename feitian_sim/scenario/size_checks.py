@@ -22,7 +22,7 @@ from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.records import record_bytes
 from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
 from feitian_sim.services.rds.config import RecordsDataset
-from feitian_sim.workloads.config import AppendLoad, MixLoad
+from feitian_sim.workloads.config import AppendLoad, MixLoad, WriteLoad
 from feitian_sim.workloads.fuxi_service_config import FuxiServiceLoad
 from feitian_sim.workloads.history_config import LogHistoryLoad, ObjectHistoryLoad, TableHistoryLoad
 from feitian_sim.workloads.nuwa_config import NuwaLoad
@@ -113,6 +113,11 @@ def _of_load(scenario: Scenario, path: KeyPath, load: Any) -> Iterator[_Limit]:
 
 
 def _of_file_load(scenario: Scenario, path: KeyPath, load: Any) -> Iterator[_Limit]:
+    if isinstance(load, WriteLoad | MixLoad) and load.file_size is not None:
+        capacity_bytes = scenario.cluster.capacity_bytes
+        reason = f"all disks of the cluster hold {rounded_size(capacity_bytes)}"
+        if capacity_bytes and (isinstance(load, WriteLoad) or load.ratios.write):
+            yield _Limit((*path, "file_size"), "a file", load.file_size, capacity_bytes, reason)
     if isinstance(load, AppendLoad | MixLoad) and load.record_size is not None:
         if isinstance(load, AppendLoad) or load.ratios.append:
             yield _file_record(scenario, (*path, "record_size"), "a record", load.record_size)

@@ -31,12 +31,15 @@ def records_have_files(draft: Draft) -> Iterator[Problem]:
         size_bytes = max(file_bytes, row_bytes)
         needed += table.partitions * -(-rows // rows_in_file(size_bytes, block_bytes, row_bytes)) * size_bytes
     if needed and dataset is None:
-        message = f"the records of tables are in files of pangu.dataset: add it, with {rounded_size(needed)} at least"
+        message = (
+            f"the records of tables are in files of pangu.dataset: add it, with {rounded_size(needed)} at least "
+            f"and a file_size of {rounded_size(block_bytes)} or more; each partition needs a file of its own"
+        )
         yield draft.problem(("ots", "tables"), message)
     elif dataset is not None and needed > dataset.bytes:
         message = (
             f"the records of ots.tables need {rounded_size(needed)}, since no two partitions share a file, and there are "
-            f"{rounded_size(dataset.bytes)}"
+            f"{rounded_size(dataset.bytes)}: raise it, or lower pangu.dataset.file_size"
         )
         yield draft.problem(("pangu", "dataset", "bytes"), message)
 

@@ -26,13 +26,18 @@ _NAME = re.compile(r"--\s*name:\s*(\S+)")
 def statements_of(text: str) -> Iterator[tuple[str, str]]:
     """The statements of a script, each with its name: that of the comment before it, else its number.
 
-    Raises SqlError for a text, name or comment that has no end.
+    After a quote or comment that is not closed, the rest of the script is one statement, which fails when it is run.
     """
+    try:
+        tokens, is_open = tokens_of(text), False
+    except SqlError as error:
+        before = text.split("\n")[: error.line]
+        tokens, is_open = tokens_of("\n".join([*before[:-1], before[-1][: error.column - 1]])), True
     begin = number = 0
-    ends = [token.start for token in tokens_of(text) if token.token_type.name == "SEMICOLON"]
+    ends = [token.start for token in tokens if token.token_type.name == "SEMICOLON"]
     for end in (*ends, len(text)):
         piece, begin = text[begin:end], end + 1
-        if tokens_of(piece):
+        if (is_open and end == len(text)) or tokens_of(piece):
             number += 1
             named = _NAME.search(piece)
             yield named.group(1) if named else str(number), piece.strip()
@@ -82,8 +87,6 @@ class QueryClients:
             with open_text(context.data_file(file)) as opened:
                 script = opened.read()
             found = list(statements_of(script))
-        except SqlError as error:
-            raise ScenarioError(f"load {self.name}: {file}: {error}") from None
         except UnicodeDecodeError:
             raise ScenarioError(f"load {self.name}: {file} is not in UTF-8; save it in that encoding") from None
         names = [name for name, _ in found]

@@ -42,7 +42,8 @@ class Load(StrictModel):
     name: str | None = Field(
         default=None,
         min_length=1,
-        description="Name in facts and random streams. Default: the kind (write, write-2, ...).",
+        pattern=r"^[^/]+$",
+        description="Name in facts, paths and random streams, without a slash. Default: the kind (write, write-2, ...).",
     )
     start: Duration = Field(default=written("0s"), description="Start time. Default 0s.")
 

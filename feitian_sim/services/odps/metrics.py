@@ -70,7 +70,7 @@ METRICS: tuple[Metric, ...] = (
         "platform's fault, was not dropped, and did not hang until the end of the run: for over 30 s and ten times its "
         "median time, or for 5 minutes if it never ended before (odps.statement). Source: as oss.available_ratio.",
         _measured(LoadRequests.availability),
-        label="ODPS availability",
+        label="ODPS time without outage",
         category="share",
         better="higher",
         headline=True,

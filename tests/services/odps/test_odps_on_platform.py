@@ -58,7 +58,6 @@ def test_an_alarm_says_that_queries_wait_for_their_project():
 @pytest.mark.parametrize(
     ("script", "message"),
     [
-        (b"SELECT 1;\nSELECT 'a FROM big;\n", "mine.sql: line 2, column 8: .* has no end"),
         (b"SELECT '\xe9'", "not in UTF-8"),
     ],
 )

@@ -87,6 +87,10 @@ def _check_dates(rows: pa.Table) -> None:
             raise SqlError("a date is outside the years 1 to 9999", code=RUNTIME) from None
 
 
+def _quoted(name: str) -> str:
+    return '"' + name.replace('"', '""') + '"'
+
+
 def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple[Column, ...]:
     """The columns that a SQL text gives over relations with these columns, found without running it.
 
@@ -95,8 +99,8 @@ def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple
     """
     known = []
     for name, columns in relations.items():
-        values = ", ".join(f'CAST(NULL AS {for_engine(c.type)}) AS "{c.name}"' for c in columns)
-        known.append(f'"{name}" AS (SELECT {values})')
+        values = ", ".join(f"CAST(NULL AS {for_engine(c.type)}) AS {_quoted(c.name)}" for c in columns)
+        known.append(f"{_quoted(name)} AS (SELECT {values})")
     text = f"WITH {', '.join(known)} SELECT * FROM ({sql})" if known else sql
     try:
         answer = _connection().sql(text)
