@@ -46,10 +46,15 @@ def both(pangu: dict[str, Any], **more: Any) -> list[Ran]:
 # Against the explicit model
 
 COUNTS = (
-    "chunks_repaired", "repaired_bytes", "replicas_affected_count", "servers_dead_count", "chunks_lost",
+    "replicas_repaired_count", "repaired_bytes", "replicas_affected_count", "servers_dead_count", "chunks_lost",
     "chunks_short_count", "replicas_unaccounted_count", "corruptions_found_count", "detection_s.max",
 )  # fmt: skip
-TIMES = ("recovery_s.mean", "recovery_s.p50", "recovery_s.p95", "recovery_s.max")
+TIMES = (
+    "chunk_repair_after_detection_s.mean",
+    "chunk_repair_after_detection_s.p50",
+    "chunk_repair_after_detection_s.p95",
+    "chunk_repair_after_detection_s.max",
+)
 
 
 @pytest.mark.slow
