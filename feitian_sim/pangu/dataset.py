@@ -134,7 +134,8 @@ def _file_sizes(stream: Stream, config: DatasetConfig) -> Ints:
     missing = config.bytes
     while missing > 0:
         count = int(missing / max(config.file_size.expected(), 1.0) * 1.05) + 16
-        more = np.maximum(config.file_size.samples(stream, count), 1)
+        # No file is larger than the dataset; the sum of huge draws would overflow.
+        more = np.clip(config.file_size.samples(stream, count), 1, config.bytes)
         drawn = np.concatenate([drawn, more])
         missing = config.bytes - int(drawn.sum())
     files = int(np.searchsorted(np.cumsum(drawn), config.bytes)) + 1

@@ -18,6 +18,7 @@ from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.traces import read_trace
 from feitian_sim.hardware import Daemon, DataCenter
 from feitian_sim.kernel import SECOND, ScenarioError, Simulation, no_collection
+from feitian_sim.kernel.units import YEAR
 from feitian_sim.operations import wiring as operations
 from feitian_sim.pangu.batched import arrays, loops
 from feitian_sim.pangu.batched.arrays import Column, Ints
@@ -35,6 +36,9 @@ from feitian_sim.scenario.roles import MASTER_ROLE, roles
 
 #: Groups that are put on their disks in one step.
 _BLOCK = 1 << 18
+
+#: Its arrays hold times as 64-bit nanoseconds, which overflow after 292 years.
+_MAX_YEARS = 250
 
 
 @dataclass(frozen=True, slots=True)
@@ -203,6 +207,11 @@ class BatchedRuns:
 
     def _start(self, datacenter: DataCenter, cell: BatchedCell, striking: Sequence[Fault], duration_ns: int) -> None:
         """Schedule faults and operations. Other roles that faults name get processes that do nothing."""
+        if duration_ns > _MAX_YEARS * YEAR:
+            raise ScenarioError(
+                f"duration or durability.horizon: the batched model can simulate at most {_MAX_YEARS} years; "
+                "use more runs of a shorter time, or state durability.repair.time"
+            )
         targets = [getattr(fault, "target", None) for fault in striking]
         named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
         idle = [

@@ -66,7 +66,7 @@ class PackingLoad(Load):
         default=None,
         gt=0,
         description="Requests come until they ask for this share of the hosts' GPUs, or of their virtual processors "
-        "where they have no GPUs (ratio): after those of the trace others that are drawn from it. Nothing leaves. "
+        "where hosts or requests have none (ratio): after the trace others that are drawn from it. Nothing leaves. "
         "Default: each request of the trace once, and instances leave at the end of their lifetimes.",
         examples=["130%"],
     )

@@ -13,7 +13,7 @@ from feitian_sim.fuxi.job.program import key_of
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware.config import MachineConfig
 from feitian_sim.hardware.machine_list import read_machines
-from feitian_sim.kernel import LoadComplete, Stream
+from feitian_sim.kernel import LoadComplete, ScenarioError, Stream
 from feitian_sim.services.ecs.placement import (
     Capacity,
     HostTable,
@@ -84,9 +84,13 @@ class InstancePacking:
 
     def _run(self) -> None:
         config, hosts = self.config, self._hosts
-        row = GPU if hosts.capacity[GPU].any() else CPU
+        needs = Counter(map(need_of, self._requests))
+        # Requests without GPUs would never add up to a share of the hosts' GPUs.
+        row = GPU if hosts.capacity[GPU].any() and any(need.gpu_thousandths for need in needs) else CPU
+        if config.ask is not None and row == CPU and not any(need.millicores for need in needs):
+            raise ScenarioError(f"load {self.name}: no request of {config.file} needs a vCPU, so ask is never reached")
         whole = max(1, int(hosts.capacity[row].sum()))
-        self._placer.expect(Counter(map(need_of, self._requests)))
+        self._placer.expect(needs)
         requests = iter(self._requests)
         if config.ask is not None:
             requests = _endless(self._requests, self._draws, is_shuffled=config.order == "shuffled")

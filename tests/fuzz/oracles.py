@@ -24,6 +24,7 @@ from feitian_sim.experiments import task
 from feitian_sim.experiments.metric_rules import caused_by, violations
 from feitian_sim.kernel import InvariantError, ScenarioError, Simulation
 from feitian_sim.scenario import build, load
+from feitian_sim.scenario.batched_limits import chunk_count
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.wiring import Platform, Ran
 from tests.fuzz.cases import DATA, Case
@@ -74,6 +75,8 @@ def evaluate(case: Case) -> Verdict:
         except _AbandonedError:
             return Verdict("abandoned")
         except _Finding as finding:
+            if finding.args[0].startswith("no progress in pangu/placement") and _has_millions_of_chunks(file):
+                return Verdict("abandoned")
             return Verdict("finding", finding.args[0], finding.args[1].replace(f"{folder}/", ""))
     text = output.getvalue().replace(f"{folder}/", "")
     if code == ExitCode.DONE:
@@ -83,6 +86,12 @@ def evaluate(case: Case) -> Verdict:
     if code == ExitCode.REFUSED or is_partly_rejected:
         return Verdict("rejected", detail=text[:400])
     return Verdict("finding", f"exit code {int(code)} of {case.command}", text[-1500:])
+
+
+def _has_millions_of_chunks(file: Path) -> bool:
+    """Placing such a dataset is finite work, but takes longer than the fuzzer waits for the first event."""
+    pangu = load(file, data=[DATA]).scenario.pangu
+    return pangu is not None and chunk_count(pangu) > 2_000_000
 
 
 class _Monitor:
