@@ -15,7 +15,7 @@ from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.units import format_size, rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
-from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad
+from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath, Problem
 from feitian_sim.scenario.model import Scenario
