@@ -11,6 +11,7 @@ ZHONGKUI = Subsystem(
     config=ZhongkuiConfig,
     description="Keys and capabilities.",
     build="feitian_sim.authority.wiring:AuthorityCell",
+    invariants="feitian_sim.authority.invariants:invariants",
     needs=("nuwa",),
     automatic=True,
     roles={"zhongkui.authority": one_per_rack("servers", place=2), "zhongkui.agent": every_machine},

@@ -1,10 +1,14 @@
-"""Checking: oracles that judge a run by its facts.
+"""The framework of invariants: oracles that check a run by its facts.
 
-The black-box oracle knows only what clients know: their calls, the times of these, and the results. It collects the
-operations in a :mod:`history <feitian_sim.checking.history>`. Small sequential :mod:`models
-<feitian_sim.checking.models>` say which results a service may give. The :mod:`checker
-<feitian_sim.checking.linearizability>` looks for an order of the operations that explains all results. If there is
-none, a :mod:`plot <feitian_sim.checking.history_plot>` shows how far an order can get. The invariants watch facts of
-the platform itself. Nothing here imports the platform's code: a rule taken from the code that it judges finds no
-mistake in it.
+Each system defines its own invariants in its ``invariants`` module, and names the function that creates them in its
+``Subsystem``. This package has what they share:
+
+- :mod:`.invariant`: the base class. :mod:`.checker` subscribes the invariants of a run to its facts.
+- :mod:`.liveness`, :mod:`.promises`: base classes for what must happen within a bound once faults have ended.
+- :mod:`.client_histories`: the base class for linearizability. It records the calls of clients in a :mod:`.history`, and
+  :mod:`.linearizability` searches for an order of them that a sequential model (:mod:`.models`) accepts.
+- :mod:`.simulation`, :mod:`.determinism_guard`: invariants of the simulation itself.
+
+An oracle shares no code with what it checks, because it would share its bugs. This package imports only the kernel; a
+system's invariants import only the kernel, this package, facts and other invariants.
 """

@@ -14,21 +14,20 @@ from feitian_sim.checking.determinism_guard import PortsOnly
 from feitian_sim.checking.invariant import Invariant
 from feitian_sim.checking.probes import Probes
 from feitian_sim.kernel import FactBus
-from feitian_sim.scenario.invariants import invariants_for
 
 
 class Checker:
     """The oracles of one run."""
 
     def __init__(
-        self, config: CheckConfig, facts: FactBus, parts: Collection[str], more: Iterable[type[Invariant]] = ()
+        self, config: CheckConfig, facts: FactBus, parts: Collection[str], invariants: Iterable[Invariant]
     ) -> None:
         self._wanted = config.invariants
-        self.invariants = invariants_for(config, parts, more)
+        self.invariants = list(invariants)
         self._parts = parts
         self._probes = Probes(facts, parts)
         for invariant in self.invariants:
-            invariant.is_judging = self._wanted is None or invariant.id in self._wanted
+            invariant.is_judging = self._wanted is None or invariant.is_among(self._wanted)
             # The end of a run must not depend on which invariants judge: so a failure that is shrunk keeps its time.
             is_awaited = config.end_early is not None and invariant.when == "liveness"
             if not invariant.is_judging and not invariant.is_built_on and not is_awaited:

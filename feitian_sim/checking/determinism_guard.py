@@ -44,6 +44,7 @@ class PortsOnly(Invariant):
     """G7: determinism."""
 
     id = "G7"
+    name = "sim.determinism"
     claim = "simulated code reads time and random numbers only through the simulation"
 
     @contextmanager

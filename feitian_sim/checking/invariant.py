@@ -6,7 +6,7 @@ to judge, since an invariant that never had proves nothing. It reports a violati
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Collection, Mapping
 from dataclasses import dataclass
 from typing import Any, ClassVar, Literal, TypeVar
 
@@ -34,6 +34,7 @@ class Violation:
     """One invariant that did not hold: when, and what was seen."""
 
     invariant: str
+    name: str
     claim: str
     time_ns: int
     text: str
@@ -50,7 +51,7 @@ class InvariantViolated(InvariantError):
 
     def __str__(self) -> str:
         found = self.violation
-        return f"{found.invariant} at {found.time_ns / 1e9:.6f} s: {found.text}"
+        return f"{found.invariant} ({found.name}) at {found.time_ns / 1e9:.6f} s: {found.text}"
 
 
 class Invariant:
@@ -58,6 +59,8 @@ class Invariant:
 
     #: As in the catalogue: NW1.
     id: ClassVar[str]
+    #: A unique readable name, accepted wherever the id is: replog.agreement.
+    name: ClassVar[str]
     #: The property, in a sentence.
     claim: ClassVar[str]
     when: ClassVar[When] = "always"
@@ -67,6 +70,8 @@ class Invariant:
     surely_with: ClassVar[tuple[str, ...]] = ()
     #: Kinds of faults, of which a check must draw one for there to be something to judge; empty: none is needed.
     after_faults: ClassVar[tuple[str, ...]] = ()
+    #: What to change in a scenario in which it is never evaluated; empty: :meth:`advice` derives it from ``needs``.
+    remedy: ClassVar[str] = ""
     #: Whether other invariants use its state: then it handles facts even if it is not asked to judge.
     is_built_on: ClassVar[bool] = False
     #: The name of the method that handles each kind of fact; built once per class.
@@ -90,6 +95,19 @@ class Invariant:
         """The kinds of facts that it needs, each with its handler."""
         return {kind: getattr(self, name) for kind, name in self._handlers.items()}
 
+    def is_among(self, keys: Collection[str]) -> bool:
+        """Whether ``keys`` contains its id or its name."""
+        return self.id in keys or self.name in keys
+
+    def advice(self) -> str:
+        """How to get it evaluated, as part of a sentence."""
+        if self.remedy:
+            return self.remedy
+        of = f" of {' or '.join(self.needs)}" if self.needs else ""
+        if self.when == "liveness":
+            return f"work{of} must begin after check.faults_until + check.converge: add a load that starts then"
+        return f"more work{of} must happen within the run: it judges the facts {', '.join(self.hears())}"
+
     def at_end(self, now_ns: int) -> None:
         """Judge what can be judged only when the run is over."""
 
@@ -104,4 +122,4 @@ class Invariant:
         """Report that it does not hold. Raises InvariantViolated."""
         if not self.is_judging:
             return
-        raise InvariantViolated(Violation(self.id, self.claim, now_ns, text))
+        raise InvariantViolated(Violation(self.id, self.name, self.claim, now_ns, text))

@@ -8,15 +8,9 @@ does not justify is as illegal as a wrong value.
 |---|---|
 | :class:`Register` | put(value) version; get value; stat version; cas((value, version)) version or bad-version; |
 |                   | write(value) None, for services without versions |
-| :class:`TreeNode` | create(value) None or exists; delete(version or None) None, no-node or bad-version; |
-|                   | get value; stat version; put(value) version; cas((value, version)) version or bad-version, |
-|                   | these four also no-node; exists bool |
 | :class:`Directory` | create(name) None or exists; delete(name) None, no-node or not-empty; names tuple, sorted |
 | :class:`TokenFile` | create None or exists; append(token) position from 0; read tuple of tokens; delete None; |
 |                    | these three also no-node |
-| :class:`RowGroup` | get(row) value or None; put((row, value)), delete(row) None; insert((row, value)) None or exists; |
-|                   | swap((row, old, new)) None or bad-version; pair((row, other row, value)) None; |
-|                   | scan tuple of (row, value), sorted |
 | :class:`Together` | multi(parts) tuple of results; or, all of them undone, the first refusal among them |
 """
 
@@ -123,45 +117,6 @@ class Register(Deterministic):
         raise ValueError(f"a register has no operation {op}")
 
 
-class TreeNode(Deterministic):
-    """One path of a coordination service. State: (value, version), or None where there is no node.
-
-    A created node has version 0, also if the path existed before; each write adds exactly 1.
-    """
-
-    reads = frozenset({"get", "stat", "exists"})
-
-    def initial(self) -> State:
-        """There is no node."""
-        return None
-
-    def apply(self, state: tuple[Hashable, int] | None, op: str, argument: Any) -> tuple[object, State]:
-        """See the table above."""
-        match op:
-            case "create":
-                return (None, (argument, 0)) if state is None else (Refusal.EXISTS, state)
-            case "exists":
-                return state is not None, state
-            case "get" | "stat" | "put" | "cas" | "delete":
-                return (Refusal.NO_NODE, None) if state is None else self._of_node(state, op, argument)
-        raise ValueError(f"a node has no operation {op}")
-
-    @staticmethod
-    def _of_node(state: tuple[Hashable, int], op: str, argument: Any) -> tuple[object, State]:
-        value, version = state
-        match op:
-            case "get":
-                return value, state
-            case "stat":
-                return version, state
-            case "put":
-                return version + 1, (argument, version + 1)
-            case "delete":
-                return (None, None) if argument is None or argument == version else (Refusal.BAD_VERSION, state)
-        new, expected = argument
-        return (version + 1, (new, version + 1)) if expected == version else (Refusal.BAD_VERSION, state)
-
-
 class Directory(Deterministic):
     """The names in one directory. State: a sorted tuple of them."""
 
@@ -189,45 +144,6 @@ class Directory(Deterministic):
         if op == "delete" and result is Refusal.NOT_EMPTY:
             return argument in state, state
         return super().step(state, op, argument, result)
-
-
-class RowGroup(Deterministic):
-    """Rows of a table that are always in one partition. State: a sorted tuple of (row, value)."""
-
-    reads = frozenset({"get", "scan"})
-
-    def initial(self) -> State:
-        """No rows."""
-        return ()
-
-    def apply(self, state: tuple[tuple[str, str], ...], op: str, argument: Any) -> tuple[object, State]:
-        """See the table above."""
-        if op == "scan":
-            return state, state
-        rows = dict(state)
-        match op:
-            case "get":
-                return rows.get(argument), state
-            case "put":
-                row, rows[row] = argument
-            case "insert":
-                row, value = argument
-                if row in rows:
-                    return Refusal.EXISTS, state
-                rows[row] = value
-            case "swap":
-                row, old, new = argument
-                if rows.get(row) != old:
-                    return Refusal.BAD_VERSION, state
-                rows[row] = new
-            case "delete":
-                rows.pop(argument, None)
-            case "pair":
-                row, other, value = argument
-                rows[row] = rows[other] = value
-            case _:
-                raise ValueError(f"a group of rows has no operation {op}")
-        return None, tuple(sorted(rows.items()))
 
 
 class TokenFile(Deterministic):

@@ -28,6 +28,7 @@ class Core(Invariant):
     """The core at the last inspection: its machines, and the status of each role; used by other invariants."""
 
     id = "core"
+    name = "check.core-healthy"
     needs = ("nuwa", "dayu")
     is_built_on = True
     claim = "the core is healthy while a majority of each replicated log runs in it"

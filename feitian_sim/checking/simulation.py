@@ -11,6 +11,7 @@ class TimeNeverGoesBack(Invariant):
     """G1: time."""
 
     id = "G1"
+    name = "sim.monotonic-time"
     needs = ("nuwa-history", "file-history")
     claim = "facts come in order of time"
 
@@ -30,6 +31,7 @@ class TimeGoesOn(Invariant):
     """G8: a livelock without any delay would keep a check in one seed for ever."""
 
     id = "G8"
+    name = "sim.no-livelock"
     is_built_on = True
     claim = "no loop of events runs for ever within one instant"
 
@@ -48,6 +50,7 @@ class DeadIsDead(Invariant):
     """G4: a dead incarnation sends, applies and writes nothing."""
 
     id = "G4"
+    name = "sim.no-effects-after-crash"
     needs = ("nuwa",)
     claim = "a process that has died has no further effect"
 
@@ -93,6 +96,7 @@ class EverythingEnds(Invariant):
     """G6: ends of operations."""
 
     id = "G6"
+    name = "sim.operations-end-once"
     needs = ("nuwa-history", "file-history")
     claim = "an operation ends at most once, and its outcome is unknown only after a fault or before Pangu is there"
 

@@ -200,7 +200,7 @@ def _kept(arena: Arena, found: Hunt, output: Path) -> list[Kept]:
 
     kept = []
     for finding in found.failed[:_SHRUNK]:
-        click.echo(f"seed {finding.seed} violates {finding.invariant}; shrinking it ...", err=True)
+        click.echo(f"seed {finding.seed} violates {finding.label}; shrinking it ...", err=True)
         shrinker = Shrinker(arena, arena.trial(finding.seed), finding)
         try:
             shrunk = shrinker.run()
@@ -220,7 +220,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     path = arena.loaded.path
     for one in kept:
         shrunk = one.shrunk
-        click.echo(f"\nseed {one.finding.seed} violates {one.finding.invariant}: {one.finding.claim}")
+        click.echo(f"\nseed {one.finding.seed} violates {one.finding.label}: {one.finding.claim}")
         click.echo(f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}")
         click.echo(f"  shrunk in {shrunk.runs} runs to {shrunk.faults} faults and {shrunk.operations} operations")
         for fault in shrunk.trial.faults[:_LINES]:
@@ -233,7 +233,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
     rest = [finding for finding in found.failed if all(finding.seed != one.finding.seed for one in kept)]
     command = shlex.join(["feitian", "check", str(path), *(word for one in overrides for word in ("--set", one))])
     for finding in rest[:5]:
-        click.echo(f"seed {finding.seed} violates {finding.invariant} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
+        click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
         click.echo(f"  replay it: {command} --profile {arena.profile} --seed {finding.seed} --seeds 1")
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
@@ -275,6 +275,7 @@ def _document(checked: _Checked) -> dict[str, Any]:
         row = {
             "seed": finding.seed,
             "invariant": finding.invariant,
+            "name": finding.name,
             "time_s": finding.time_ns / 1e9,
             "text": finding.text,
         }
@@ -301,7 +302,7 @@ def _document(checked: _Checked) -> dict[str, Any]:
 
 def _say_interrupted(found: Hunt | None) -> None:
     for finding in found.failed if found is not None else ():
-        click.echo(f"seed {finding.seed} violates {finding.invariant}: {finding.text}")
+        click.echo(f"seed {finding.seed} violates {finding.label}: {finding.text}")
 
 
 @contextmanager

@@ -28,6 +28,8 @@ def list_command(kind: str, as_json: bool) -> None:
 
 
 def _columns(kind: str) -> tuple[str, ...]:
+    if kind == "invariants":
+        return ("id", "name", "meaning")
     return ("name", "unit", "meaning") if kind in ("metrics", "figures") else ("name", "meaning")
 
 
@@ -47,7 +49,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
     if kind == "invariants":
         from feitian_sim.scenario.invariants import known_invariants
 
-        return sorted((one.id, one.claim) for one in known_invariants())
+        return sorted((one.id, one.name, one.claim) for one in known_invariants())
     if kind == "policies":
         return _policies()
     from feitian_sim.scenario.explain import explain

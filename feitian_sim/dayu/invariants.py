@@ -9,8 +9,11 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+
+_REMEDY = "add a rollout to the section dayu that ends within the run"
 
 _NEEDS = ("dayu",)
 _CHUNK_SERVER = "pangu.chunkserver"
@@ -37,11 +40,13 @@ class VersionsAreInstalled(Invariant):
     """DY4: steps on machines. Others use what it knows of the processes."""
 
     id = "DY4"
+    name = "dayu.no-unplanned-version-changes"
     needs = _NEEDS
     is_built_on = True
     claim = (
         "a process changes its version only where Dayu has stopped it for that, once, by the newest controller's order"
     )
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -153,8 +158,10 @@ class EnoughGoOn(Invariant):
     """DY2: limits of batches, and majorities."""
 
     id = "DY2"
+    name = "dayu.disruption-budget"
     needs = _NEEDS
     claim = "Dayu stops no more of a role at once than it may, all in one rack, and leaves every group its majority"
+    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
@@ -206,8 +213,10 @@ class GatesAreKept(Invariant):
     """DY5: the gates between batches. Whether a chunk server serves is judged by what reaches Pangu's masters."""
 
     id = "DY5"
+    name = "dayu.gates-respected"
     needs = _NEEDS
     claim = "a batch is ordered once, and when all of the one before have run their version for the time of its gate"
+    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
@@ -274,8 +283,10 @@ class NeedsAreThere(Invariant):
     """DY3: dependencies of modules."""
 
     id = "DY3"
+    name = "dayu.version-compatibility"
     needs = _NEEDS
     claim = "no process is stopped for a version whose needs others do not meet, or that is too old for what others run"
+    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
@@ -313,10 +324,12 @@ class RolloutsLeaveOneVersion(Invariant):
     """DY3R: the end of a rollout."""
 
     id = "DY3R"
+    name = "dayu.versions-converge"
     needs = _NEEDS
     claim = (
         "at the end of a rollout every machine that answers runs its versions; if it was rolled back, those from before"
     )
+    remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
@@ -349,8 +362,10 @@ class RolloutsEnd(Invariant):
     """DY1: what every machine runs in the end."""
 
     id = "DY1"
+    name = "dayu.rollouts-finish"
     needs = _NEEDS
     claim = "with a healthy core, rollouts end or wait for a majority, and machines run what was last ordered"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, installed: VersionsAreInstalled, recoverable: Recoverable) -> None:
@@ -419,7 +434,16 @@ class RolloutsEnd(Invariant):
                 self.broken(now_ns, f"{process[1]} on {process[0]} runs {runs}, and was to get {version}")
 
 
-def deployment_invariants(installed: VersionsAreInstalled) -> list[Invariant]:
-    """The invariants of deployment that always hold. All rest on ``installed``."""
-    of_rollouts = (EnoughGoOn, GatesAreKept, NeedsAreThere, RolloutsLeaveOneVersion)
-    return [installed, *(made(installed) for made in of_rollouts)]
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Dayu."""
+    installed = VersionsAreInstalled()
+    safety: list[Invariant] = [
+        installed,
+        EnoughGoOn(installed),
+        GatesAreKept(installed),
+        NeedsAreThere(installed),
+        RolloutsLeaveOneVersion(installed),
+    ]
+    if context.core is None:
+        return safety
+    return [*safety, RolloutsEnd(context.config, installed, context.recoverable)]

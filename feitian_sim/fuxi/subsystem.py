@@ -27,6 +27,7 @@ FUXI = Subsystem(
     config=FuxiConfig,
     description="Resources, jobs and services.",
     build="feitian_sim.fuxi.wiring:FuxiCell",
+    invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("masters", place=3),

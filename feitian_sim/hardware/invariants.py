@@ -8,6 +8,7 @@ from __future__ import annotations
 from collections import defaultdict, deque
 from typing import Any
 
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.kernel import SECOND
 
@@ -47,6 +48,7 @@ class DisksKeepTheirLimits(Invariant):
     """HW1: positioning at the deepest queue and transfer at full bandwidth bound every interval."""
 
     id = "HW1"
+    name = "hardware.disk-limits"
     needs = ("pangu",)
     surely_with = ("read", "write", "append")
     claim = "no disk completes more accesses or bytes than its model allows in the time"
@@ -85,6 +87,7 @@ class ReadsAreCovered(Invariant):
     """HW2: the bytes of all reads of Pangu's clients, against those of all disks."""
 
     id = "HW2"
+    name = "hardware.reads-accounted-for"
     needs = ("pangu",)
     surely_with = ("read",)
     claim = "the bytes delivered to readers are covered by disk reads and counted cache hits"
@@ -116,6 +119,7 @@ class LinksKeepTheirCapacity(Invariant):
     """HW3: the bulk transfers of network links; messages have a queue of their own at each NIC."""
 
     id = "HW3"
+    name = "hardware.link-capacity"
     needs = ("pangu", "fuxi", "flows")
     surely_with = ("read", "write", "flows")
     claim = "no link carries more bytes than its capacity allows in the time"
@@ -132,3 +136,8 @@ class LinksKeepTheirCapacity(Invariant):
         )
         if excess:
             self.broken(now_ns, f"{transfer.link} completed {excess}")
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of the hardware model."""
+    return [DisksKeepTheirLimits(), ReadsAreCovered(), LinksKeepTheirCapacity()]

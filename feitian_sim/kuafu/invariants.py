@@ -16,6 +16,7 @@ from collections import deque
 from typing import Any
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 
 
@@ -23,8 +24,10 @@ class AtMostOnce(Invariant):
     """KF1: at most once, over all servers and all their incarnations."""
 
     id = "KF1"
+    name = "kuafu.at-most-once"
     needs = ("rpc",)
     claim = "a call that must not run twice runs at most once, however often and wherever it is retried"
+    remedy = "give the rpc load calls that run at most once"
 
     def __init__(self) -> None:
         super().__init__()
@@ -45,6 +48,7 @@ class RepliesMatch(Invariant):
     """KF2: replies belong to their requests."""
 
     id = "KF2"
+    name = "kuafu.replies-match-requests"
     needs = ("rpc",)
     claim = "a caller gets the reply to its own request, and only if that has run"
 
@@ -71,6 +75,7 @@ class EndsByItsDeadline(Invariant):
     """KF6: deadlines."""
 
     id = "KF6"
+    name = "kuafu.deadlines"
     needs = ("rpc",)
     claim = "every call ends once, by its deadline"
 
@@ -102,6 +107,7 @@ class CreditsAreConserved(Invariant):
     """KF3: flow control."""
 
     id = "KF3"
+    name = "kuafu.credits-conserved"
     needs = ("rpc",)
     claim = "the bytes in flight stay within the window, and all credits of a request come back with its answer"
 
@@ -152,8 +158,10 @@ class NobodyStarves(Invariant):
     """
 
     id = "KF4"
+    name = "kuafu.no-starvation"
     needs = ("rpc",)
     claim = "flows that wait for credit take turns fairly, and none waits for ever"
+    remedy = "flows must wait for credit: give the rpc load larger requests, or kuafu a smaller window"
 
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
@@ -229,8 +237,10 @@ class StreamsKeepTheirOrder(Invariant):
     """KF5: order within a connection."""
 
     id = "KF5"
+    name = "kuafu.in-order-delivery"
     needs = ("rpc",)
     claim = "requests and answers arrive once, and in the order in which they left, in each direction of a connection"
+    remedy = "single messages must be delayed or doubled: choose the profile network or swarm"
 
     def __init__(self) -> None:
         super().__init__()
@@ -257,8 +267,10 @@ class OneFate(Invariant):
     """G2: messages between machines, and within one."""
 
     id = "G2"
+    name = "kuafu.delivered-or-lost-once"
     needs = ("rpc",)
     claim = "a message either arrives or is lost, once, and is lost only because of a fault or a machine that is down"
+    remedy = "messages must be lost or delayed: choose a profile with network faults"
 
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
@@ -317,8 +329,10 @@ class QueuesAreBounded(Invariant):
     """G3: judged by the unanswered requests that a server counts."""
 
     id = "G3"
+    name = "kuafu.bounded-queues"
     needs = ("rpc",)
     claim = "a process holds no more bytes of requests than its inbox allows, except for a single larger request"
+    remedy = "a server must hold requests: give the rpc load more clients, or a smaller kuafu.inbox"
 
     @on("kuafu.inbox_filled")
     def _filled(self, now_ns: int, fact: Any) -> None:
@@ -327,3 +341,17 @@ class QueuesAreBounded(Invariant):
             self.broken(
                 now_ns, f"{fact.server} holds {fact.held_bytes} bytes of requests, {fact.most_bytes} are the most"
             )
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Kuafu."""
+    return [
+        OneFate(context.config),
+        QueuesAreBounded(),
+        AtMostOnce(),
+        RepliesMatch(),
+        EndsByItsDeadline(),
+        CreditsAreConserved(),
+        NobodyStarves(context.config),
+        StreamsKeepTheirOrder(),
+    ]

@@ -1,4 +1,4 @@
-"""Liveness invariants of machines that enter and leave service: additions, drains, decommissions and blacklists."""
+"""Liveness invariants of machines that enter and leave service: additions, drains and decommissions."""
 
 from __future__ import annotations
 
@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.checking.invariant import on
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.fuxi.invariants.resources import Name, name_of
 
@@ -34,8 +35,10 @@ class OperationsEnd(Promises):
     """OP1: an operation goes on as long as it makes steps. A drain may be blocked only where no place is left."""
 
     id = "OP1"
+    name = "operations.finish"
     needs = ("operations",)
     claim = "with a healthy core, each addition, drain and decommission of a machine goes on to its end, or says why not"
+    remedy = "add an operation on a machine that runs no master"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
@@ -176,29 +179,8 @@ class OperationsEnd(Promises):
                 )
 
 
-class DisabledMachinesReturn(Promises):
-    """FX10L: the blacklist of the cluster."""
-
-    id = "FX10L"
-    needs = ("fuxi",)
-    claim = "with a healthy core, a machine that was disabled for its failures is tried again after its time"
-
-    def __init__(self, core: Core) -> None:
-        super().__init__(core)
-        self._status: Any = None
-        # By machine: how often it has been enabled.
-        self._returns: dict[str, int] = {}
-
-    @on("fuxi.machines_status")
-    def _told(self, now_ns: int, fact: Any) -> None:
-        self._status = fact
-
-    @on("fuxi.machine_enabled")
-    def _enabled(self, now_ns: int, fact: Any) -> None:
-        self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
-
-    def open(self, now_ns: int) -> Iterator[Open]:
-        """The disabled machines of the core."""
-        self.evaluated += 1
-        for machine in self.core.among(self._status.disabled):
-            yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of planned operations."""
+    if context.core is None:
+        return []
+    return [OperationsEnd(context.core)]

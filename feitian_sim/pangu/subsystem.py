@@ -15,6 +15,7 @@ PANGU = Subsystem(
     config=PanguConfig,
     description="The distributed file system.",
     build="feitian_sim.pangu.wiring:PanguCell",
+    invariants="feitian_sim.pangu.invariants:invariants",
     needs=("nuwa",),
     roles={"pangu.master": one_per_rack("masters", place=0), "pangu.chunkserver": every_server},
     quorums=("pangu.master",),

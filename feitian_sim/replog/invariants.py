@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.checking.memberships import KnowsMembers, members_in
 
@@ -19,6 +20,7 @@ class Agreement(Invariant):
     """NW1: agreement."""
 
     id = "NW1"
+    name = "replog.agreement"
     needs = ("nuwa",)
     claim = "one value is chosen for each slot, on all members and at all times"
 
@@ -40,6 +42,7 @@ class PromisesAreKept(Invariant):
     """NW2: across restarts too, unless the disk was lost."""
 
     id = "NW2"
+    name = "replog.monotonic-ballots"
     needs = ("nuwa",)
     claim = "a member's durable ballot never decreases; a slot has one value under one ballot"
 
@@ -73,9 +76,11 @@ class LogsSurviveRestarts(Invariant):
     """NW2R: such a loss breaks agreement only if the others that have the value are away at the next election."""
 
     id = "NW2R"
+    name = "replog.log-survives-restart"
     needs = ("nuwa",)
     after_faults = ("process-kill",)
     claim = "a member that restarts has every slot that it had accepted durably, or it does not vote any more"
+    remedy = "a member of a replicated log must restart: choose the profile swarm or crash-heavy"
 
     def __init__(self) -> None:
         super().__init__()
@@ -110,6 +115,7 @@ class NothingBelowAPromise(Invariant):
     """NW2a: the rule of the acceptor."""
 
     id = "NW2a"
+    name = "replog.no-accept-below-promise"
     needs = ("nuwa",)
     claim = "a member accepts nothing below the ballot that it has durably promised"
 
@@ -155,6 +161,7 @@ class OneLeaderPerBallot(Invariant):
     """NW3: one leader per ballot."""
 
     id = "NW3"
+    name = "replog.one-leader-per-ballot"
     needs = ("nuwa",)
     claim = "at most one member leads under a ballot, and the ballots of leaders grow"
 
@@ -174,6 +181,7 @@ class AppliedPrefix(Invariant):
     """NW4: members apply the log in order."""
 
     id = "NW4"
+    name = "replog.in-order-apply"
     needs = ("nuwa",)
     claim = "a member applies every slot in order, and none twice in one incarnation"
 
@@ -210,6 +218,7 @@ class AcknowledgedIsDurable(KnowsMembers):
     """NW5: judged by what the disks hold at the instant of the answer. A disk that was lost meanwhile still counts."""
 
     id = "NW5"
+    name = "replog.acknowledged-writes-durable"
     needs = ("nuwa",)
     claim = "an acknowledged write is on the disks of a majority when the client gets its answer, and stays chosen"
 
@@ -246,8 +255,10 @@ class MembersChangeByOne(KnowsMembers):
     """NW14: membership changes."""
 
     id = "NW14"
+    name = "replog.single-member-changes"
     needs = ("members",)
     claim = "consecutive memberships differ by one member, so that their majorities overlap"
+    remedy = "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"
 
     @on("replog.members_changed")
     def _changed(self, now_ns: int, fact: Any) -> None:
@@ -273,6 +284,7 @@ class PromisedBeforeUsed(KnowsMembers):
     """
 
     id = "NW2b"
+    name = "replog.promise-before-use"
     needs = ("nuwa",)
     claim = "a ballot is durably promised by its proposer before other members are asked, and by a majority before use"
 
@@ -312,3 +324,18 @@ class PromisedBeforeUsed(KnowsMembers):
     def _founds(ballot: Ballot) -> bool:
         """Whether it is the ballot of a group's first leader, which all members have promised before the run begins."""
         return ballot[1] == 1
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of all replicated logs."""
+    return [
+        Agreement(),
+        PromisesAreKept(),
+        LogsSurviveRestarts(),
+        NothingBelowAPromise(),
+        PromisedBeforeUsed(),
+        OneLeaderPerBallot(),
+        AppliedPrefix(),
+        AcknowledgedIsDurable(),
+        MembersChangeByOne(),
+    ]

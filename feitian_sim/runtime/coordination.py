@@ -47,6 +47,7 @@ NUWA = Subsystem(
     config=NuwaConfig,
     description="The coordination service; default: with its defaults where Pangu or Fuxi is, else none.",
     build=build,
+    invariants="feitian_sim.nuwa.invariants:invariants",
     roles={ROLE: one_per_rack("servers", place=1)},
     quorums=(ROLE,),
     features=lambda config, _: ("members",) if config.changes_members else (),

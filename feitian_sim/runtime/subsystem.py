@@ -142,8 +142,8 @@ class Subsystem:
     choices: tuple[Choice, ...] = ()
     #: Keys of its section that processes read when they start, so that a release can change them.
     parameters: tuple[str, ...] = ()
-    #: Classes of invariants beside those of the catalogue in ``checking/``.
-    invariants: tuple[type[Any], ...] = ()
+    #: Creates its invariants for one run: called with an :class:`~feitian_sim.checking.context.InvariantContext`.
+    invariants: Reference = lambda context: ()
     #: The codes with which its servers refuse requests, for ``feitian check --coverage``.
     refusals: tuple[str, ...] = ()
     #: Finds such codes in an answer; an answer of another subsystem has none.

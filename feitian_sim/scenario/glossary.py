@@ -14,11 +14,10 @@ from typing import get_type_hints
 
 from pydantic import BaseModel
 
-from feitian_sim.checking.remedies import remedy
 from feitian_sim.kernel import Fact, ScenarioError
 from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.explain import Explanation, explain, explain_model, in_words, keys
-from feitian_sim.scenario.invariants import known_ids, known_invariants
+from feitian_sim.scenario.invariants import ids_and_names, known_invariants
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.shennong.figures import FIGURES, GIVEN
@@ -62,10 +61,10 @@ def meanings(name: str) -> tuple[Explanation, ...]:
     if figure := {**FIGURES, **GIVEN}.get(name):
         found.append(Explanation(name, f"a figure of each {figure.of}", figure.unit, "", "", figure.definition))
     for one in known_invariants():
-        if one.id == name:
-            kind = f"an invariant of {'recovery' if one.when == 'liveness' else 'safety'}"
+        if one.is_among([name]):
+            kind = f"an invariant of {'recovery' if one.when == 'liveness' else 'safety'} (id {one.id}, name {one.name})"
             found.append(
-                Explanation(name, kind, "", "", "", f"It claims: {one.claim}.\n  To have it judged: {remedy(one)}.")
+                Explanation(name, kind, "", "", "", f"It claims: {one.claim}.\n  To have it judged: {one.advice()}.")
             )
     for key, table in CHOICES.items():
         if name in table:
@@ -85,7 +84,9 @@ def _is_key(section: str, name: str) -> bool:
 
 def _with_nearest(name: str, refusal: str) -> str:
     ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
-    near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids, *known_ids()])
+    near = nearest(
+        name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids, *ids_and_names(known_invariants())]
+    )
     # The nearest key may be nearer still: it was looked for where the rest of the name leads.
     key = re.search(r"did you mean '([^']+)'", refusal)
     near = nearest(name, [one for one in (near, key and key[1]) if one])

@@ -10,8 +10,9 @@ from bisect import bisect_right
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 
 _NEEDS = ("shennong",)
 #: Rules whose condition is silence itself.
@@ -27,6 +28,7 @@ class SamplesCountOnce(Invariant):
     """SN1: counted samples."""
 
     id = "SN1"
+    name = "shennong.samples-count-once"
     needs = _NEEDS
     claim = "samples that count were sent by an agent, and count once"
 
@@ -51,8 +53,10 @@ class AlarmsRestOnSamples(Invariant):
     """SN2: the ground of an alarm."""
 
     id = "SN2"
+    name = "shennong.alarms-justified"
     needs = _NEEDS
     claim = "an alarm rests on samples that have just arrived, or on a silence that lasts; it fires once until it ends"
+    remedy = "an alarm must fire: add a rule for silent machines with a time shorter than the faults"
 
     def __init__(self) -> None:
         super().__init__()
@@ -118,6 +122,7 @@ class SubscriptionsOutliveTheMaster(Invariant):
     """SN3: subscriptions."""
 
     id = "SN3"
+    name = "shennong.subscriptions-survive-failover"
     needs = _NEEDS
     claim = "every subscription that was kept is followed by each agent that registers, exactly once"
 
@@ -150,6 +155,7 @@ class SilenceIsNoticed(Invariant):
     """SN4: what the alarms of silent machines say in the end."""
 
     id = "SN4"
+    name = "shennong.down-machines-detected"
     needs = _NEEDS
     claim = "with a healthy core, a machine that is down has an alarm within the bound, and one of the core has none"
     when: ClassVar[When] = "liveness"
@@ -218,6 +224,36 @@ class SilenceIsNoticed(Invariant):
         return f"{late[0]} is well and in the core, and there still is an alarm of its silence" if late else ""
 
 
-def monitoring_invariants() -> list[Invariant]:
-    """The invariants of monitoring that always hold."""
-    return [SamplesCountOnce(), AlarmsRestOnSamples(), SubscriptionsOutliveTheMaster()]
+class DashboardsAreFresh(AnsweredAgain):
+    """SN5: NW15 for questions to Shennong, whose figures must be recent, too."""
+
+    id = "SN5"
+    name = "shennong.dashboards-fresh"
+    needs = ("dashboard-history",)
+    claim = "with a healthy core, each question for a figure or for alarms is answered, and figures have new samples"
+    service = "shennong"
+
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        begun_ns, asked = self._open.get((fact.client, fact.number), (0, None))
+        super()._returned(now_ns, fact)
+        if begun_ns < self._from_ns or asked.op != "figure" or fact.outcome != "ok" or self._recoverable.why_not():
+            return
+        if not fact.result or now_ns - int(fact.result) > self._bound_ns:
+            since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"
+            self.broken(now_ns, f"the figure {asked.argument} has had no sample {since}")
+
+    def settled(self, now_ns: int) -> bool:
+        """Figures are judged only after the bound."""
+        return now_ns >= self._from_ns and super().settled(now_ns)
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Shennong."""
+    safety: list[Invariant] = [SamplesCountOnce(), AlarmsRestOnSamples(), SubscriptionsOutliveTheMaster()]
+    if context.core is None:
+        return safety
+    return [
+        *safety,
+        SilenceIsNoticed(context.config, context.recoverable),
+        DashboardsAreFresh(context.config, context.recoverable),
+    ]

@@ -14,6 +14,7 @@ SHENNONG = Subsystem(
     config=ShennongConfig,
     description="The monitoring system.",
     build="feitian_sim.shennong.wiring:ShennongCell",
+    invariants="feitian_sim.shennong.invariants:invariants",
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("servers", place=3),

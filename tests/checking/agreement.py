@@ -12,7 +12,8 @@ from collections import Counter
 
 from feitian_sim.checking.history import Operation
 from feitian_sim.checking.linearizability import Verdict, check
-from feitian_sim.checking.models import Deterministic, Register, TokenFile, TreeNode
+from feitian_sim.checking.models import Deterministic, Register, TokenFile
+from feitian_sim.nuwa.invariants.histories import TreeNode
 from tests.checking.brute import EFFECTS, explains, precedes, random_history
 
 #: Histories that give each verdict at least 200,000 times.

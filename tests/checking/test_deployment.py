@@ -6,6 +6,8 @@ from typing import Any
 
 import pytest
 
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import InvariantViolated
 from feitian_sim.dayu.facts import (
     BatchOrdered,
@@ -17,7 +19,7 @@ from feitian_sim.dayu.facts import (
     RolloutBegun,
     RolloutEnded,
 )
-from feitian_sim.dayu.invariants import VersionsAreInstalled, deployment_invariants
+from feitian_sim.dayu.invariants import invariants as dayu_invariants
 from feitian_sim.hardware.facts import ProcessEnded, ProcessStarted
 from feitian_sim.kernel import SECOND
 
@@ -46,7 +48,7 @@ def _batch(place: int, machines: str, *, is_canary: bool = False) -> BatchOrdere
 
 def _tell(*facts: Any) -> dict[str, int]:
     """Tell the invariants these facts, one a second, after the beginning. Returns how often each has judged."""
-    invariants = deployment_invariants(VersionsAreInstalled())
+    invariants = dayu_invariants(InvariantContext(CheckConfig()))
     for place, fact in enumerate((*BEGINNING, *facts)):
         for invariant in invariants:
             if fact.kind in invariant.hears():

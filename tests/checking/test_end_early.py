@@ -20,6 +20,7 @@ from feitian_sim.kernel import SECOND, FactBus, Simulation
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
 from feitian_sim.scenario import load
+from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.workloads.history_config import NuwaHistoryLoad
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 
@@ -52,7 +53,8 @@ def _oracles(name: str) -> tuple[Checker, Invariant, Callable[[str, int, Any], N
             "end_early": {"quiet": "450ms"},
         }
     )
-    checker = Checker(config, FactBus(lambda: 0), ("nuwa", "nuwa-history"))
+    parts = ("nuwa", "nuwa-history")
+    checker = Checker(config, FactBus(lambda: 0), parts, invariants_for(config, parts))
     (found,) = (one for one in checker.invariants if one.id == name)
     return checker, found, partial(_tell, found)
 

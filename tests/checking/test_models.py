@@ -13,11 +13,11 @@ from feitian_sim.checking.models import (
     Directory,
     Refusal,
     Register,
-    RowGroup,
     Together,
     TokenFile,
-    TreeNode,
 )
+from feitian_sim.nuwa.invariants.histories import TreeNode
+from feitian_sim.services.ots.invariants import RowGroup
 from tests.checking.brute import EFFECTS, OPS
 
 NO_NODE, EXISTS, BAD_VERSION = Refusal.NO_NODE, Refusal.EXISTS, Refusal.BAD_VERSION

@@ -8,9 +8,10 @@ import pytest
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.checking.liveness import NoticesArrive, Recoverable
+from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.nuwa.facts import NoticeTold, Operation, WatchSet
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
+from feitian_sim.nuwa.invariants.liveness import NoticesArrive
 
 _S = 1_000_000_000
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from feitian_sim.checking.invariant import InvariantViolated
-from feitian_sim.fuxi.invariants.packages import package_invariants
+from feitian_sim.fuxi.invariants.packages import OnlyWhatOneHas, WholeBeforeUse
 from feitian_sim.fuxi.trace_facts import PackageUnpacked, PackageUsed, PieceHandedOn, PieceStored
 from feitian_sim.hardware.facts import DiskDamaged, DiskFailed
 
@@ -18,7 +18,8 @@ USED = PackageUsed("m0", "job", 1, 7, "w")
 
 def _tell(*facts: Any) -> list[int]:
     """How often each of the two had something to judge."""
-    invariants = package_invariants()
+    pieces = WholeBeforeUse()
+    invariants = [pieces, OnlyWhatOneHas(pieces)]
     for fact in facts:
         for invariant in invariants:
             if fact.kind in invariant.hears():

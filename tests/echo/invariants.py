@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from echo.facts import Answered
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 
 
 class EchoesAreFaithful(Invariant):
-    """EC1."""
+    """ECHO1."""
 
-    id = "EC1"
+    id = "ECHO1"
+    name = "echo.faithful-replies"
     claim = "a client receives the text that it sent"
     needs = ("echo",)
 
@@ -19,3 +21,8 @@ class EchoesAreFaithful(Invariant):
         self.evaluated += 1
         if fact.echo != fact.said:
             self.broken(now_ns, f"{fact.said!r} came back as {fact.echo!r}")
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Echo."""
+    return [EchoesAreFaithful()]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from echo.config import EchoConfig, EchoLoad
-from echo.invariants import EchoesAreFaithful
 from echo.metrics import METRICS
 from feitian_sim.runtime.subsystem import LoadKind, Subsystem, one_per_rack
 
@@ -14,7 +13,7 @@ ECHO = Subsystem(
     needs=("nuwa",),  # built before this one; Nuwa need not be in the scenario
     roles={"echo.server": one_per_rack("servers", place=0)},  # faults can name the role; `servers` is a key of EchoConfig
     metrics=METRICS,
-    invariants=(EchoesAreFaithful,),
     loads=(LoadKind(EchoLoad, "echo.load:EchoClients", needs=("echo",)),),
     build="echo.wiring:EchoCell",  # imported when a run is built
+    invariants="echo.invariants:invariants",
 )

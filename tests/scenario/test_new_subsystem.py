@@ -58,7 +58,7 @@ def test_its_leader_is_replaced_and_its_invariant_judged() -> None:
     assert struck[0] == f"echo.server@{first}"
     assert leader() is not None
     assert platform.checker is not None
-    assert platform.checker.evaluated["EC1"] == ran.metrics["echo.answers_count"]
+    assert platform.checker.evaluated["ECHO1"] == ran.metrics["echo.answers_count"]
 
 
 def test_unknown_keys_and_missing_subsystems_are_refused_at_their_place() -> None:

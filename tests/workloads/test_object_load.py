@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from feitian_sim.checking.client_histories import LinearizableObjects
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.scenario import build, load_text
 from feitian_sim.scenario.platform.wiring import Platform
+from feitian_sim.services.oss.invariants import LinearizableObjects
 
 HEAD = """\
 name: objects

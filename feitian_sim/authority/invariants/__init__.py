@@ -1,1 +1,28 @@
 """Invariants of the security service."""
+
+from __future__ import annotations
+
+from feitian_sim.authority.invariants.authorization import (
+    EachVerdictIsRecorded,
+    EverybodyIsVerified,
+    KeysChangeForNobody,
+    NarrowedOnly,
+    NothingWithoutRight,
+)
+from feitian_sim.authority.invariants.capabilities import PermissionsAreJustified, RefusalsAreJustified
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Zhongkui."""
+    permissions = PermissionsAreJustified()
+    return [
+        NothingWithoutRight(),
+        NarrowedOnly(),
+        EverybodyIsVerified(),
+        EachVerdictIsRecorded(),
+        KeysChangeForNobody(),
+        permissions,
+        RefusalsAreJustified(permissions),
+    ]

@@ -24,6 +24,7 @@ class NothingWithoutRight(Invariant):
     """
 
     id = "ZG1"
+    name = "zhongkui.no-unauthorized-operations"
     needs = ("attack",)
     claim = "no operation is carried out without a valid capability for it"
 
@@ -40,8 +41,10 @@ class NarrowedOnly(Invariant):
     """ZG2: the attacker derives capabilities with more permissions than its own."""
 
     id = "ZG2"
+    name = "zhongkui.no-privilege-escalation"
     needs = ("attack",)
     claim = "a derived capability permits no more than the capability that it is derived from"
+    remedy = "let the attack load make the attempt `widened`"
 
     @on("zhongkui.attempt")
     def _tried(self, now_ns: int, fact: Any) -> None:
@@ -56,6 +59,7 @@ class EverybodyIsVerified(Invariant):
     """ZG3: senders that are modules of the platform, and all others."""
 
     id = "ZG3"
+    name = "zhongkui.every-sender-verified"
     needs = ("attack",)
     claim = "a message reaches its handler only if it was allowed at that machine for its sender, whatever the sender is"
 
@@ -84,6 +88,7 @@ class EachVerdictIsRecorded(Invariant):
     """ZG5: each decision of a guard is recorded."""
 
     id = "ZG5"
+    name = "zhongkui.complete-audit-log"
     needs = ("attack",)
     claim = "each allow and each deny is recorded, once"
 
@@ -148,6 +153,7 @@ class KeysChangeForNobody(Invariant):
     """ZG4: across changes of keys and of the authority's servers. Whether a key is stored is judged by Nuwa's files."""
 
     id = "ZG4"
+    name = "zhongkui.safe-key-rotation"
     needs = ("key-rotation",)
     claim = "the authority signs only with a key that is stored, and its signatures stay valid for the overlap"
 

@@ -186,6 +186,7 @@ class PermissionsAreJustified(Invariant):
     """ZG6: every message that was let through, of attackers and of all others, at first sight or from a cache."""
 
     id = "ZG6"
+    name = "zhongkui.no-false-allows"
     needs = ("attack",)
     is_built_on = True
     claim = "a call is let through only with a real, unexpired and unrevoked capability of its caller that covers it"
@@ -243,8 +244,10 @@ class RefusalsAreJustified(Invariant):
     """ZG7: every message that was refused. A tolerance with the wrong sign lets nobody in, but locks holders out."""
 
     id = "ZG7"
+    name = "zhongkui.no-false-denials"
     needs = ("attack",)
     claim = "no call is refused whose capability is valid and covers it, by the server's clock with its tolerance"
+    remedy = "give the attack load `borderline` calls"
 
     def __init__(self, permissions: PermissionsAreJustified) -> None:
         super().__init__()

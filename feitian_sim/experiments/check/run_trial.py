@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import gc
 import traceback
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 from time import process_time
 from typing import Any
 
@@ -28,6 +28,7 @@ class Finding:
 
     seed: int
     invariant: str = ""
+    name: str = ""
     claim: str = ""
     text: str = ""
     time_ns: int = 0
@@ -43,6 +44,11 @@ class Finding:
     def failed(self) -> bool:
         """Whether an invariant was violated."""
         return bool(self.invariant)
+
+    @property
+    def label(self) -> str:
+        """The id of the violated invariant, with its name if it has one."""
+        return f"{self.invariant} ({self.name})" if self.name else self.invariant
 
 
 def judge(arena: Arena, trial: Trial, recorder: Any = None, *, coverage: bool = False) -> Finding:
@@ -70,8 +76,7 @@ def _judged(arena: Arena, trial: Trial, recorder: Any, coverage: bool) -> Findin
             recorder(platform.sim)
         platform.simulate()
     except InvariantViolated as error:
-        found = error.violation
-        wrong = {"invariant": found.invariant, "claim": found.claim, "text": found.text, "time_ns": found.time_ns}
+        wrong = asdict(error.violation)
     except ScenarioError:
         raise
     except InvariantError as error:

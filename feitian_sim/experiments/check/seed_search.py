@@ -16,7 +16,6 @@ from time import monotonic
 from typing import Any
 
 from feitian_sim.checking.invariant import Invariant
-from feitian_sim.checking.remedies import remedy
 from feitian_sim.experiments.check.coverage import Coverage
 from feitian_sim.experiments.check.run_trial import Finding, judge
 from feitian_sim.experiments.check.trial import Arena
@@ -164,7 +163,7 @@ def judge_batch(
 def remedies(arena: Arena, unjudged: Collection[str]) -> dict[str, tuple[str, str]]:
     """For each of these invariants of a check: its claim, and what would give it something to judge."""
     faults = "; most also need faults, and the profile none draws none" if arena.profile == "none" else ""
-    return {one.id: (one.claim, remedy(one) + faults) for one in _invariants(arena) if one.id in unjudged}
+    return {one.id: (one.claim, one.advice() + faults) for one in _invariants(arena) if one.id in unjudged}
 
 
 def refuse_idle_invariants(arena: Arena) -> None:
@@ -172,7 +171,8 @@ def refuse_idle_invariants(arena: Arena) -> None:
     written = arena.loaded.scenario.check
     assert written is not None
     there = [one.id for one in _invariants(arena)]
-    idle = [one for one in known_invariants() if one.id in (written.invariants or ()) and one.id not in there]
+    known = known_invariants(arena.loaded.scenario.subsystems)
+    idle = [one for one in known if one.is_among(written.invariants or ()) and one.id not in there]
     if idle:
         needs = "; ".join(f"{one.id} needs {' or '.join(one.needs)}" for one in idle)
         text = f"check.invariants names some that have nothing to judge here ({needs}): add that, or leave them out"
@@ -192,7 +192,7 @@ def fails_by_itself(arena: Arena) -> Finding:
     finding = judge(Arena(arena.loaded, "none"), Arena(arena.loaded, "none").trial(arena.loaded.scenario.seed))
     if finding.failed:
         raise ScenarioError(
-            f"{arena.loaded.path}: this scenario fails without any fault: {finding.invariant} at "
+            f"{arena.loaded.path}: this scenario fails without any fault: {finding.label} at "
             f"{finding.time_ns / 1e9:.3f} s: {finding.text}. Correct that first; random faults were not tried"
         )
     return finding

@@ -6,7 +6,7 @@ from operator import attrgetter
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.scenario import Scenario
-from feitian_sim.scenario.invariants import safety_ids
+from feitian_sim.scenario.invariants import ids_and_names, safety_invariants
 
 #: The time-outs that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
 _KEYS = (
@@ -32,7 +32,7 @@ def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
     """
     times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
     slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}
-    safety = safety_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+    safety = ids_and_names(safety_invariants(scenario.subsystems))
     if not slow or (check.invariants is not None and all(name in safety for name in check.invariants)):
         return check, ""
     needed_ns = _MARGIN * max(slow.values())

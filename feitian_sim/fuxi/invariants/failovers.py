@@ -12,8 +12,10 @@ class HealthyOnesGoOn(Invariant):
     """FX8: judged at the end of each process, by the reason that its Tubo gives."""
 
     id = "FX8"
+    name = "fuxi.failover-keeps-workers"
     needs = ("fuxi",)
     claim = "no fail-over kills a healthy process, or starts a second master of an application beside a healthy one"
+    remedy = "a master must fail over while jobs run: choose the profile crash-heavy, or let the jobs run longer"
 
     def __init__(self) -> None:
         super().__init__()

@@ -9,6 +9,8 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 
+_REMEDY = "add a load of kind fuxi-jobs whose jobs end within the run"
+
 #: Loads that run jobs.
 JOBS = ("fuxi-jobs", "fuxi-trace")
 #: Ends of an attempt that are not the fault of its instance.
@@ -48,9 +50,11 @@ class CommittedOnce(Invariant):
     """FX5: of an instance, its backups and its retries, exactly one result counts."""
 
     id = "FX5"
+    name = "fuxi.instances-commit-once"
     needs = JOBS
     is_built_on = True
     claim = "an instance is committed once, by the current JobMaster, and a job that succeeds has committed all instances"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -113,8 +117,10 @@ class InputsFirst(Invariant):
     """FX4: order of tasks."""
 
     id = "FX4"
+    name = "fuxi.dependency-order"
     needs = JOBS
     claim = "no instance is given to a worker before all tasks that its own task depends on are committed"
+    remedy = "add jobs with two tasks, of which one depends on the other"
 
     def __init__(self, seen: CommittedOnce) -> None:
         super().__init__()
@@ -136,8 +142,10 @@ class DoneStaysDone(Invariant):
     """FX6: committed work survives the death of any master."""
 
     id = "FX6"
+    name = "fuxi.no-needless-reruns"
     needs = JOBS
     claim = "a committed instance runs again only if its output is lost, and no later JobMaster forgets it"
+    remedy = _REMEDY
 
     def __init__(self, seen: CommittedOnce) -> None:
         super().__init__()
@@ -186,9 +194,14 @@ class BadMachinesAreAvoided(Invariant):
     """FX10 for the blacklists of jobs; each new JobMaster begins with an empty one."""
 
     id = "FX10j"
+    name = "fuxi.blacklist-respected"
     needs = JOBS
     after_faults = ("process-launch-fail",)
     claim = "a job gives no instance to a machine on its blacklist"
+    remedy = (
+        "a job must blacklist a machine: give it more instances than the cluster runs at once, so that it starts "
+        "workers while they fail, and make fuxi.tubo.launch_timeout shorter than the faults"
+    )
 
     def __init__(self) -> None:
         super().__init__()
@@ -213,8 +226,10 @@ class OnlyFailuresCount(Invariant):
     """FX20: a job fails when an instance has failed too often, so other ends of attempts must not count."""
 
     id = "FX20"
+    name = "fuxi.only-failures-count"
     needs = JOBS
     claim = "an attempt that was preempted, overtaken or lost with its machine does not count as a failure of its job"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -237,8 +252,10 @@ class JobsEnd(Invariant):
     """FX11: judged by the counts of the loads that submitted the jobs."""
 
     id = "FX11"
+    name = "fuxi.jobs-finish"
     needs = JOBS
     claim = "with a healthy core every submitted job ends, and none is lost"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
@@ -256,9 +273,3 @@ class JobsEnd(Invariant):
             count = getattr(fact, what)
             if count:
                 self.broken(now_ns, f"of {fact.begun} jobs of load {fact.load} {count} are still {what}")
-
-
-def job_invariants() -> list[Invariant]:
-    """Those that hold at all times."""
-    seen = CommittedOnce()
-    return [seen, InputsFirst(seen), DoneStaysDone(seen), BadMachinesAreAvoided(), OnlyFailuresCount()]

@@ -14,10 +14,12 @@ class WholeBeforeUse(Invariant):
     """FX15: judged by what is on the disks."""
 
     id = "FX15"
+    name = "fuxi.package-complete-before-use"
     needs = (_FILES,)
     surely_with = (_DECLARED,)
     is_built_on = True
     claim = "a worker starts only where all pieces of its package are on a disk, and unpacked"
+    remedy = "declare fuxi.packages, and give the tasks of a job one of them"
 
     def __init__(self) -> None:
         super().__init__()
@@ -70,9 +72,11 @@ class OnlyWhatOneHas(Invariant):
     """FX16: a machine that sent anything else would corrupt the package of another."""
 
     id = "FX16"
+    name = "fuxi.peers-send-stored-pieces"
     needs = (_FILES,)
     surely_with = (_DECLARED,)
     claim = "a machine sends only pieces that are on its disks"
+    remedy = "declare fuxi.packages, and give the tasks of a job one of them"
 
     def __init__(self, kept: WholeBeforeUse) -> None:
         super().__init__()
@@ -83,9 +87,3 @@ class OnlyWhatOneHas(Invariant):
         self.evaluated += 1
         if not self._kept.has(fact.machine, fact.package, fact.piece):
             self.broken(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")
-
-
-def package_invariants() -> list[Invariant]:
-    """Both invariants."""
-    kept = WholeBeforeUse()
-    return [kept, OnlyWhatOneHas(kept)]

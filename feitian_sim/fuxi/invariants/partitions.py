@@ -32,6 +32,7 @@ class OneOwner(Invariant):
     """FX7: one owner."""
 
     id = "FX7"
+    name = "fuxi.one-partition-owner"
     needs = _SERVICES
     claim = "at most one worker has a partition loaded at any time, and only this worker answers requests to it"
 
@@ -82,6 +83,7 @@ class KeySpaceIsCovered(Invariant):
     """FX7k: the partition table, across splits and moves."""
 
     id = "FX7k"
+    name = "fuxi.key-space-covered"
     needs = _SERVICES
     claim = "the partition table has every key exactly once, one master writes it, and each token is given once"
 
@@ -119,6 +121,7 @@ class WritesAreRead(Invariant):
     """FX7w: the writes to partitions without a program of their own."""
 
     id = "FX7w"
+    name = "fuxi.no-lost-partition-writes"
     needs = _SERVICES
     claim = "a worker that loads a partition finds every write to its keys that was acknowledged, whoever had it before"
 

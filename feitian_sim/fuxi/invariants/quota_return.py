@@ -40,8 +40,10 @@ class BorrowedIsGivenBack(Invariant):
     """
 
     id = "FX2g"
+    name = "fuxi.quota-minimum-reclaimed"
     needs = ("fuxi-groups",)
     claim = "a request within the minimum of its quota group gets room at the next adjustment while other groups borrow"
+    remedy = "give Fuxi quota groups with a minimum, and jobs of which one group borrows before another one asks"
 
     def __init__(self) -> None:
         super().__init__()

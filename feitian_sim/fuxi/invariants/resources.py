@@ -7,6 +7,8 @@ from typing import Any
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
 
+_REMEDY = "add a load of kind fuxi-jobs whose jobs end within the run"
+
 _FUXI = ("fuxi",)
 #: With quota groups, applications compete for the cell; without them they may get all that they request.
 _RIVALS = ("fuxi-groups",)
@@ -28,8 +30,10 @@ class MachinesHoldWhatFits(Invariant):
     """FX1: judged by the processes that really run."""
 
     id = "FX1"
+    name = "fuxi.no-overcommit"
     needs = _FUXI
     claim = "the processes on a machine never have more of any resource than the machine has"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -69,8 +73,10 @@ class QuotaIsKept(Invariant):
     """FX2: judged at each grant. A group may also exceed its quota because machines were lost; that is no violation."""
 
     id = "FX2"
+    name = "fuxi.quota-limits"
     needs = _FUXI
     claim = "no grant takes a quota group above its maximum"
+    remedy = _REMEDY
 
     @on("fuxi.group_charged")
     def _charged(self, now_ns: int, fact: Any) -> None:
@@ -86,9 +92,11 @@ class TheLeastGoesFirst(Invariant):
     """FX3: preemption."""
 
     id = "FX3"
+    name = "fuxi.preemption-order"
     needs = _FUXI
     surely_with = _RIVALS
     claim = "no process is preempted while one of lower priority in its group stays; masters are never preempted"
+    remedy = "a process must be preempted: add jobs of two priorities that need more than the cluster has"
 
     @on("fuxi.displaced")
     def _displaced(self, now_ns: int, fact: Any) -> None:
@@ -106,6 +114,7 @@ class BooksBalance(Invariant):
     """FX9: accounting."""
 
     id = "FX9"
+    name = "fuxi.resources-conserved"
     needs = _FUXI
     claim = "resources granted equal those in use and returning, never below zero; at rest the FuxiMaster and Tubos agree"
 
@@ -149,8 +158,10 @@ class DisabledGetNothing(Invariant):
     """FX10: machines that the FuxiMaster has disabled."""
 
     id = "FX10"
+    name = "fuxi.no-grants-on-disabled-machines"
     needs = _FUXI
     claim = "nothing is granted on a disabled machine, and only a limited share of the machines is disabled"
+    remedy = "a machine must be disabled: choose a profile that draws process-launch-fail"
 
     def __init__(self) -> None:
         super().__init__()
@@ -179,9 +190,11 @@ class NothingFreeBesideWhoWaits(Invariant):
     """FX11a: judged after each periodic adjustment of the FuxiMaster."""
 
     id = "FX11a"
+    name = "fuxi.work-conserving"
     needs = _FUXI
     surely_with = _RIVALS
     claim = "no request waits while a machine that it accepts has room for it"
+    remedy = "a request must wait: add jobs that need more than the cluster has"
 
     def __init__(self) -> None:
         super().__init__()
@@ -210,8 +223,10 @@ class ProcessesAreWatched(Invariant):
     """FX12: Tubos watch their processes."""
 
     id = "FX12"
+    name = "fuxi.processes-supervised"
     needs = _FUXI
     claim = "each start and end of a process is reported once, and a process that uses too much memory is ended soon"
+    remedy = _REMEDY
 
     #: The most time from its detection until the process is gone, on a healthy machine.
     _GONE_WITHIN_NS = 100_000_000
@@ -262,16 +277,3 @@ class ProcessesAreWatched(Invariant):
         """Judge the processes that are still there."""
         for name, due_ns in self._over.items():
             self._late(now_ns, name, due_ns)
-
-
-def resource_invariants(config: CheckConfig) -> list[Invariant]:
-    """All of them."""
-    return [
-        MachinesHoldWhatFits(),
-        QuotaIsKept(),
-        TheLeastGoesFirst(),
-        BooksBalance(config),
-        DisabledGetNothing(),
-        NothingFreeBesideWhoWaits(),
-        ProcessesAreWatched(config),
-    ]

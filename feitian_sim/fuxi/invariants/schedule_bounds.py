@@ -68,9 +68,11 @@ class NoFasterThanItsChain(Invariant):
     """FX13: a task begins after the tasks that it waits for, and ends after those that it reads as a stream."""
 
     id = "FX13"
+    name = "fuxi.critical-path-bound"
     needs = JOBS
     is_built_on = True
     claim = "no instance and no job is complete before the longest chain of tasks up to it could be computed"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:
         super().__init__()
@@ -125,8 +127,10 @@ class NoFasterThanTheMachines(Invariant):
     """FX14: judged at the end of each job, for every set of ended jobs that began since one of them."""
 
     id = "FX14"
+    name = "fuxi.capacity-bound"
     needs = JOBS
     claim = "no set of jobs is complete before all machines together could have done its work"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self, chains: NoFasterThanItsChain) -> None:
         super().__init__()
@@ -179,9 +183,3 @@ class NoFasterThanTheMachines(Invariant):
                     text = f"{count} jobs were done within {took_ns / 1e9:.6f} s"
                     least = f"{all_work / most / 1e9:.6f} s" if most else "for ever"
                     self.broken(now_ns, f"{text}, and what they do takes {least} on all machines, in dimension {place}")
-
-
-def bound_invariants() -> list[Invariant]:
-    """Both."""
-    chains = NoFasterThanItsChain()
-    return [chains, NoFasterThanTheMachines(chains)]

@@ -23,6 +23,7 @@ class PartitionsAreServed(Promises):
     """FX7L: a key is served while a living worker has it loaded, under a lease that has not expired."""
 
     id = "FX7L"
+    name = "fuxi.partitions-served"
     needs = ("fuxi-service", "ots")
     claim = "with a healthy core, every partition of a service is loaded by a worker that has a lease"
 
@@ -70,6 +71,7 @@ class WorkersAreReplaced(Promises):
     """FX7n: judged at the end of the run, when the FuxiMaster says which requests wait, and why."""
 
     id = "FX7n"
+    name = "fuxi.workers-replaced"
     needs = ("fuxi-service", "ots", "ecs")
     claim = "with a healthy core, each role of a service has all its workers again, or Fuxi says what it waits for"
 
@@ -132,6 +134,7 @@ class RequestsAreAnswered(Invariant):
     """FX7r: NW15 for the clients of a service."""
 
     id = "FX7r"
+    name = "fuxi.services-available"
     needs = ("fuxi-service",)
     claim = "with a healthy core, new requests to a service are answered"
     when: ClassVar[When] = "liveness"

@@ -11,9 +11,11 @@ class StoppedWorkersStayAway(Invariant):
     """FX8s: a stop wins against a start, in whichever order they arrive. A machine forgets its stops when it crashes."""
 
     id = "FX8s"
+    name = "fuxi.stopped-workers-stay-stopped"
     needs = ("fuxi",)
     surely_with = ("fuxi-jobs",)
     claim = "no worker is launched or becomes ready after its Tubo has taken the order to stop it"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:
         super().__init__()

@@ -1,1 +1,53 @@
 """Invariants of Nuwa."""
+
+from __future__ import annotations
+
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant
+from feitian_sim.nuwa.invariants.coordination import (
+    CommandsAreAsSent,
+    CommandsOnce,
+    FencedExclusion,
+    NoticeBeforeEffect,
+    NoticesInOrder,
+    ReadsNeverGoBack,
+    SessionsEndLate,
+    StateIsTheLog,
+    TreeIsAsCommanded,
+)
+from feitian_sim.nuwa.invariants.histories import LinearizableNodes
+from feitian_sim.nuwa.invariants.liveness import NodesAreServedAgain, NoticesArrive, OneLeaderStays, SilentSessionsEnd
+from feitian_sim.nuwa.invariants.member_changes import ChangesOfMembersEnd
+from feitian_sim.nuwa.invariants.read_freshness import FreshReadsAreFresh, ReadsAskTheNewestLeader
+from feitian_sim.nuwa.invariants.service_discovery import FoundAgain, NobodyDeadIsListed
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of Nuwa."""
+    tree = TreeIsAsCommanded()
+    safety: list[Invariant] = [
+        CommandsOnce(),
+        tree,
+        StateIsTheLog(tree),
+        ReadsNeverGoBack(),
+        NoticesInOrder(tree),
+        NoticeBeforeEffect(tree),
+        FencedExclusion(),
+        SessionsEndLate(),
+        CommandsAreAsSent(),
+        LinearizableNodes(),
+        FreshReadsAreFresh(),
+        ReadsAskTheNewestLeader(),
+    ]
+    if context.core is None:
+        return safety
+    return [
+        *safety,
+        NodesAreServedAgain(context.config, context.recoverable),
+        OneLeaderStays(context.config, context.recoverable),
+        ChangesOfMembersEnd(context.config, context.recoverable),
+        SilentSessionsEnd(context.config, tree, context.recoverable),
+        NoticesArrive(context.config, tree, context.recoverable),
+        NobodyDeadIsListed(context.config, context.recoverable),
+        FoundAgain(context.config, context.recoverable),
+    ]

@@ -20,6 +20,7 @@ class TreeIsAsCommanded(Invariant):
     """NW8: the tree (with NW9 and NW12: ephemeral files, repeated commands)."""
 
     id = "NW8"
+    name = "nuwa.tree-matches-model"
     needs = ("nuwa",)
     is_built_on = True
     claim = "every server answers each command by the rules of the tree, and like every other server"
@@ -58,9 +59,11 @@ class CommandsAreAsSent(Invariant):
     """NW19: validity of consensus. The other invariants of the log take its commands as given."""
 
     id = "NW19"
+    name = "nuwa.log-matches-requests"
     needs = ("nuwa",)
     surely_with = ("nuwa-history",)
     claim = "each change in the log is what its client sent under that number"
+    remedy = "give the nuwa-history load operations that write"
 
     def __init__(self) -> None:
         super().__init__()
@@ -90,8 +93,10 @@ class StateIsTheLog(Invariant):
     """NW13: recovery."""
 
     id = "NW13"
+    name = "nuwa.snapshot-matches-log"
     needs = ("nuwa",)
     claim = "a server that recovers from a snapshot and the rest of the log has the state of the whole log"
+    remedy = "a server must restart from a snapshot: make nuwa.log.snapshot_every smaller than the number of writes"
 
     def __init__(self, tree: TreeIsAsCommanded) -> None:
         super().__init__()
@@ -113,8 +118,10 @@ class ReadsNeverGoBack(Invariant):
     """NW7: reads of a session are monotonic."""
 
     id = "NW7"
+    name = "nuwa.monotonic-reads"
     needs = ("nuwa",)
     claim = "a session's reads never show a state older than one that it has seen"
+    remedy = "add a load of kind nuwa-history"
 
     def __init__(self) -> None:
         super().__init__()
@@ -154,8 +161,10 @@ class NoticesInOrder(Invariant):
     """NW10: order of notifications."""
 
     id = "NW10"
+    name = "nuwa.watch-order"
     needs = ("nuwa-history", "lock")
     claim = "a watch fires once, for a change after the state that its client had read, and notifications come in order"
+    remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
 
     def __init__(self, tree: TreeIsAsCommanded) -> None:
         super().__init__()
@@ -188,8 +197,10 @@ class NoticeBeforeEffect(Invariant):
     """NW10a: a client is notified of a change before it can read the new state, as ZooKeeper guarantees."""
 
     id = "NW10a"
+    name = "nuwa.notify-before-read"
     needs = ("nuwa-history",)
     claim = "a client that watches a file is notified before its server shows it the change, and only of real changes"
+    remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
 
     def __init__(self, tree: TreeIsAsCommanded) -> None:
         super().__init__()
@@ -242,8 +253,10 @@ class FencedExclusion(Invariant):
     """NW11: judged at the resource that the lock guards."""
 
     id = "NW11"
+    name = "nuwa.lock-fencing"
     needs = ("lock", "pangu")
     claim = "a resource guarded by a lock accepts work in the order of fencing tokens, and each token has one holder"
+    remedy = "add a load of kind lock"
 
     def __init__(self) -> None:
         super().__init__()
@@ -280,8 +293,10 @@ class SessionsEndLate(Invariant):
     """NW9: a session expires only after its timeout."""
 
     id = "NW9"
+    name = "nuwa.no-early-session-expiry"
     needs = ("nuwa",)
     claim = "a session ends when its client closes it, or after the client was silent for the timeout, never earlier"
+    remedy = "a session must end: add a load of kind lock with a short session"
 
     def __init__(self) -> None:
         super().__init__()
@@ -340,9 +355,11 @@ class CommandsOnce(Invariant):
     """
 
     id = "NW12"
+    name = "nuwa.commands-apply-once"
     needs = ("nuwa",)
     surely_with = ("nuwa-history",)
     claim = "a repeated command gets the answer of the first time, at every server and after every restart"
+    remedy = "a command must be sent twice: add a load of kind nuwa-history, with a profile that loses messages"
 
     def __init__(self) -> None:
         super().__init__()

@@ -13,8 +13,10 @@ class ChangesOfMembersEnd(Invariant):
     """NW14L: an ordered change of members ends, unless its newcomer is outside the core or has lost its disk."""
 
     id = "NW14L"
+    name = "replog.membership-changes-finish"
     needs = ("members",)
     claim = "with a healthy core, every change of members comes to its end"
+    remedy = "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:

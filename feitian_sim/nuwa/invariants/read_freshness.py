@@ -20,8 +20,10 @@ class FreshReadsAreFresh(Invariant):
     """NW6a: a fresh read sees every write that was acknowledged before it began."""
 
     id = "NW6a"
+    name = "nuwa.no-stale-reads"
     needs = ("nuwa-history",)
     claim = "a fresh read shows no state older than the last write that any client had been told of when it began"
+    remedy = "give the nuwa-history load more operations, so that it reads afresh"
 
     def __init__(self) -> None:
         super().__init__()
@@ -50,8 +52,10 @@ class ReadsAskTheNewestLeader(Invariant):
     """NW6b: read leases are safe (Gray and Cheriton, SOSP 1989)."""
 
     id = "NW6b"
+    name = "nuwa.no-reads-from-deposed-leader"
     needs = ("nuwa",)
     claim = "a member allows no fresh read that was called after another member had been elected under a higher ballot"
+    remedy = "add a load of kind nuwa-history, which reads afresh"
 
     def __init__(self) -> None:
         super().__init__()

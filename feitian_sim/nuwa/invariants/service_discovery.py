@@ -67,7 +67,9 @@ class NobodyDeadIsListed(_Names):
     """NW16: dead servers disappear."""
 
     id = "NW16"
+    name = "nuwa.dead-servers-unlisted"
     claim = "with a healthy core, a server that died or withdrew is soon no longer listed under the name of its service"
+    remedy = "give the rpc load servers that are found by a nuwa:// name"
 
     def at_end(self, now_ns: int) -> None:
         """Judge what each machine of the core knows."""
@@ -89,7 +91,9 @@ class FoundAgain(_Names):
     """KF7: living servers are found and share the load."""
 
     id = "KF7"
+    name = "kuafu.discovery-recovers"
     claim = "with a healthy core, a name leads to all living servers, calls to it succeed, and the servers share the load"
+    remedy = "give the rpc load servers that are found by a nuwa:// name"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)

@@ -50,6 +50,7 @@ class BlocksAreAsWritten(Invariant):
     """PG14: contents of random access files."""
 
     id = "PG14"
+    name = "pangu.block-reads-match-writes"
     needs = ("block-history",)
     is_built_on = True
     claim = "a block read is the last one written or, after a crash, one that was never flushed"
@@ -128,8 +129,10 @@ class FlushedBlocksAreHeld(Invariant):
     """PG23: the disks of all replicas that count, after each flush and at the end. A read shows only one of them."""
 
     id = "PG23"
+    name = "pangu.flushed-blocks-durable"
     needs = ("block-history",)
     claim = "each sound replica that counts has the last flushed write of every block on its disk, or a later one"
+    remedy = "let the block-history load write and flush"
 
     def __init__(self, reads: BlocksAreAsWritten) -> None:
         super().__init__()

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
-from feitian_sim.pangu.invariants.drops import GoodCopiesStay
+
+_REMEDY = "add a load of kind write or append"
 
 _PANGU = ("pangu",)
 Replica = tuple[str, int]
@@ -19,8 +19,10 @@ class OnePrimary(Invariant):
     """PG6: leases."""
 
     id = "PG6"
+    name = "pangu.one-primary"
     needs = _PANGU
     claim = "a version of a chunk has one primary, which starts no write after its lease, and one order of writes"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -61,8 +63,10 @@ class AcknowledgedIsEverywhere(Invariant):
     """PG7: acknowledged writes are on the disks of all replicas, and sealing a chunk keeps them."""
 
     id = "PG7"
+    name = "pangu.acknowledged-on-all-replicas"
     needs = _PANGU
     claim = "a write is acknowledged only when every replica of the version has it on disk, and sealing never cuts it off"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -108,10 +112,12 @@ class GrantsAreDurable(Invariant):
     """PG5D: versions of leases are durable; PG5 judges versions of replicas."""
 
     id = "PG5D"
+    name = "pangu.lease-grants-durable"
     needs = _PANGU
     #: The clients of log files write without a primary.
     surely_with = ("write", "append")
     claim = "a server is primary only under a version that is in the masters' log"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -136,8 +142,13 @@ class RepairKeepsItsPlace(Invariant):
     """PG12: limits and order of repairs."""
 
     id = "PG12"
+    name = "pangu.repair-limits-and-priority"
     needs = _PANGU
     claim = "repairs keep their limits of bandwidth and number, and chunks with fewer copies left come first"
+    remedy = (
+        "a chunk server that holds chunks must be declared dead: make pangu.heartbeat.timeout and pangu.repair.delay "
+        "shorter than a second, or add a machine-crash that lasts longer than both, with check.keep_faults: true"
+    )
 
     @on("pangu.clone_ordered")
     def _ordered(self, now_ns: int, fact: Any) -> None:
@@ -168,9 +179,11 @@ class ScrubFindsDamage(Invariant):
     """PG13: scrubbing."""
 
     id = "PG13"
+    name = "pangu.scrub-finds-damage"
     needs = _PANGU
     after_faults = ("disk-bitrot", "disk-sector-error")
     claim = "rotten and unreadable replicas are found within one scrubbing period"
+    remedy = "replicas must rot and be scrubbed: choose the profile disks, and make pangu.scrub.every a few seconds"
 
     def __init__(self) -> None:
         super().__init__()
@@ -232,15 +245,3 @@ class ScrubFindsDamage(Invariant):
 
 def _machine(disk: str) -> str:
     return disk.rpartition("/")[0]
-
-
-def chunk_invariants(config: CheckConfig) -> list[Invariant]:
-    """All of them."""
-    return [
-        OnePrimary(),
-        AcknowledgedIsEverywhere(),
-        GrantsAreDurable(),
-        GoodCopiesStay(config),
-        RepairKeepsItsPlace(),
-        ScrubFindsDamage(),
-    ]

@@ -26,8 +26,10 @@ class ReservedSpaceComesBack(Invariant):
     """
 
     id = "PG30"
+    name = "pangu.no-space-leaks"
     needs = ("append",)
     claim = "in a healthy core at rest, the disks of a chunk server use as much space as its replicas have"
+    remedy = "let all loads that write stop more than a third of check.converge before the end of the run"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig) -> None:

@@ -122,8 +122,14 @@ class GoodCopiesStay(_Drops):
     """PG10, with the rule of PG3 for surplus replicas, and that of PG8 that no chunk of a file is collected."""
 
     id = "PG10"
+    name = "pangu.no-unsafe-replica-drops"
     needs = ("pangu",)
     claim = "a good replica is dropped only where enough good ones are left, as far as the master can know"
+    remedy = (
+        "a chunk server that holds chunks must be declared dead: make pangu.heartbeat.timeout and pangu.repair.delay "
+        "shorter than a second, or add a machine-crash that lasts longer than both, with check.keep_faults: true; it "
+        "must come back after the repair"
+    )
     _of_pieces = False
 
     def __init__(self, config: CheckConfig) -> None:
@@ -150,8 +156,10 @@ class PiecesStay(_Drops):
     """PG18: as PG10, for pieces. A piece has one copy, so the one that may be missing is a piece of the stripe."""
 
     id = "PG18"
+    name = "pangu.no-unsafe-piece-drops"
     needs = ("pangu.code",)
     claim = "a good copy of a piece is dropped only where another is left, as far as the master can know"
+    remedy = "chunks must be coded during the run: write whole stripes early"
     _of_pieces = True
 
     @on("pangu.piece_dropped")

@@ -19,9 +19,11 @@ class ReadsAreAsWritten(Invariant):
     """PG2F: reads are compared with a reference model; PG2 relies on the platform's own record of acknowledged bytes."""
 
     id = "PG2F"
+    name = "pangu.reads-match-writes"
     needs = _PANGU
     is_built_on = True
     claim = "a read returns all acknowledged bytes at their place, and no bytes that no client sent"
+    remedy = "add a load of kind read over a load that writes or appends"
 
     def __init__(self) -> None:
         super().__init__()
@@ -50,8 +52,10 @@ class TreeIsTheLog(Invariant):
     """PG8T: the namespace is a function of the log, and all masters have the same log."""
 
     id = "PG8T"
+    name = "pangu.namespace-matches-log"
     needs = _PANGU
     claim = "masters apply the same records, each valid after the ones before, and have the resulting tree"
+    remedy = "add a load of kind write or append"
 
     def __init__(self) -> None:
         super().__init__()
@@ -92,6 +96,7 @@ class NothingIsLeftOver(Invariant):
     """PG8G: replicas of deleted chunks and surplus replicas are collected."""
 
     id = "PG8G"
+    name = "pangu.no-orphan-replicas"
     needs = _PANGU
     claim = "in a healthy core no server keeps replicas that are no longer needed"
     when: ClassVar[When] = "liveness"

@@ -11,12 +11,8 @@ from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, FlushedBlocksAreHeld
-from feitian_sim.pangu.invariants.chunks import chunk_invariants
-from feitian_sim.pangu.invariants.file_contents import NothingIsLeftOver, ReadsAreAsWritten, TreeIsTheLog
-from feitian_sim.pangu.invariants.logs import LogsAreWhole, SealedLogsStay
-from feitian_sim.pangu.invariants.replicas import DamageIsNotServed, ReplicasHoldThePromise
-from feitian_sim.pangu.invariants.stripes import stripe_invariants
+
+_REMEDY = "add a load of kind write or append"
 
 _PANGU = ("pangu",)
 #: Operations that must succeed in a healthy cell, those after the first two by the client that has the file for itself.
@@ -27,8 +23,10 @@ class NothingAcknowledgedIsLost(Invariant):
     """PG1: durability. With more lost or damaged disks than the budget, a loss must at least be reported."""
 
     id = "PG1"
+    name = "pangu.no-lost-writes"
     needs = _PANGU
     claim = "acknowledged data is on some disk and in the masters' log, within the budget of lost disks"
+    remedy = _REMEDY
     when: ClassVar[When] = "end"
 
     def __init__(self, config: CheckConfig) -> None:
@@ -76,10 +74,12 @@ class NothingWrongIsRead(Invariant):
     """PG2: integrity of reads."""
 
     id = "PG2"
+    name = "pangu.no-corrupt-reads"
     needs = _PANGU
     #: Reads of blocks are judged by PG14.
     surely_with = ("read",)
     claim = "a read returns the acknowledged bytes or an error, never other bytes"
+    remedy = "add a load of kind read"
 
     @on("pangu.operation")
     def _ended(self, now_ns: int, fact: Any) -> None:
@@ -95,6 +95,7 @@ class ReplicasComeBack(Invariant):
     """PG3: judged at the end of a run whose core was healed."""
 
     id = "PG3"
+    name = "pangu.replication-restored"
     needs = _PANGU
     claim = "with a healthy core every chunk has all its replicas again, as far as there are servers for them"
     when: ClassVar[When] = "liveness"
@@ -153,6 +154,7 @@ class ReplicasStandApart(Invariant):
     """
 
     id = "PG4"
+    name = "pangu.replica-anti-affinity"
     needs = _PANGU
     claim = "no two replicas of a chunk are on one machine, nor three or more all in one rack against the policy's rule"
     when: ClassVar[When] = "end"
@@ -186,8 +188,10 @@ class VersionsOnlyGrow(Invariant):
     """PG5: versions of replicas."""
 
     id = "PG5"
+    name = "pangu.monotonic-chunk-versions"
     needs = _PANGU
     claim = "a replica is extended under versions that only grow, never under an outdated one"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -212,6 +216,7 @@ class MastersKnowTheTruth(Invariant):
     """PG9: judged at the end of a run whose core was healed."""
 
     id = "PG9"
+    name = "pangu.chunk-locations-accurate"
     needs = _PANGU
     claim = "with a healthy core, a chunk is on at least one of the servers that the master lists for it"
     when: ClassVar[When] = "liveness"
@@ -231,8 +236,10 @@ class RoomIsKept(Invariant):
     """PG11: capacity."""
 
     id = "PG11"
+    name = "pangu.disk-capacity"
     needs = _PANGU
     claim = "no machine stores more than its disks hold"
+    remedy = _REMEDY
 
     @on("hardware.disk_use")
     def _used(self, now_ns: int, fact: Any) -> None:
@@ -245,6 +252,7 @@ class FilesAreServedAgain(Invariant):
     """PG8L: NW15 for files."""
 
     id = "PG8L"
+    name = "pangu.available"
     needs = _PANGU
     #: The files of other subsystems are judged by what these promise.
     surely_with = ("read", "write", "append", "mix", "file-history")
@@ -294,28 +302,3 @@ class FilesAreServedAgain(Invariant):
         self.evaluated += 1
         if not fact.ok:
             self.broken(now_ns, f"{fact.op} {fact.path} of {fact.client}, begun in a healthy core, failed: {fact.error}")
-
-
-def pangu_invariants(config: CheckConfig) -> list[Invariant]:
-    """The invariants that apply with this configuration."""
-    reads, blocks = ReadsAreAsWritten(), BlocksAreAsWritten()
-    found: list[Invariant] = [
-        NothingAcknowledgedIsLost(config),
-        NothingWrongIsRead(),
-        ReplicasStandApart(),
-        VersionsOnlyGrow(),
-        RoomIsKept(),
-        reads,
-        blocks,
-        ReplicasHoldThePromise(reads),
-        DamageIsNotServed(reads),
-        FlushedBlocksAreHeld(blocks),
-        TreeIsTheLog(),
-        LogsAreWhole(),
-        SealedLogsStay(),
-        *chunk_invariants(config),
-        *stripe_invariants(config),
-    ]
-    if config.liveness is not None:
-        found += [ReplicasComeBack(config), MastersKnowTheTruth(), FilesAreServedAgain(config), NothingIsLeftOver(config)]
-    return found

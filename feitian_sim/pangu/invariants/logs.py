@@ -16,6 +16,7 @@ class LogsAreWhole(Invariant):
     """PG15: logs that are recovered or read."""
 
     id = "PG15"
+    name = "pangu.log-files-complete"
     needs = _LOGS
     claim = (
         "whoever reads a log gets every acknowledged record at its offset, once, in order, and one writer after another"
@@ -64,8 +65,10 @@ class SealedLogsStay(Invariant):
     """PG16: sealed files never grow."""
 
     id = "PG16"
+    name = "pangu.sealed-logs-immutable"
     needs = _LOGS
     claim = "a sealed log gets no new chunk and no new writer, and every read of it returns the same"
+    remedy = "let the log-history load run longer, so that it seals logs"
 
     def __init__(self) -> None:
         super().__init__()

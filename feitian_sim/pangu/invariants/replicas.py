@@ -22,8 +22,10 @@ class ReplicasHoldThePromise(Invariant):
     """
 
     id = "PG21"
+    name = "pangu.replicas-match-writes"
     needs = _PANGU
     claim = "a sound replica holds only bytes that clients sent, and one that counts has the acknowledged ones in place"
+    remedy = "add a load of kind write or append"
 
     def __init__(self, reads: ReadsAreAsWritten) -> None:
         super().__init__()
@@ -64,9 +66,11 @@ class DamageIsNotServed(Invariant):
     """
 
     id = "PG22"
+    name = "pangu.no-damaged-data-served"
     needs = _PANGU
     surely_with = ("read",)
     claim = "a server hands out no bytes that are damaged, unreadable, or of a replica that it knows to be damaged"
+    remedy = "add a load of kind read"
 
     def __init__(self, reads: ReadsAreAsWritten) -> None:
         super().__init__()

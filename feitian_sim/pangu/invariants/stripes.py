@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any, ClassVar
 
-from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.pangu.invariants.drops import PiecesStay
+
+_REMEDY = "chunks must be coded during the run: write whole stripes early"
 
 _CODED = ("pangu.code",)
 
@@ -15,8 +15,10 @@ class ParitiesComeFirst(Invariant):
     """PG17: the record of a stripe lets the master drop replicas, so the parities must be durable before it."""
 
     id = "PG17"
+    name = "pangu.parity-before-commit"
     needs = _CODED
     claim = "a stripe enters the masters' log only when each of its parities is synced on a disk"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -40,8 +42,10 @@ class StripesDecode(Invariant):
     """PG19: a wrong parity shows in no read until it is needed."""
 
     id = "PG19"
+    name = "pangu.stripes-decode"
     needs = _CODED
     claim = "each piece of a stripe that matches its checksum is what the other pieces decode to"
+    remedy = _REMEDY
     when: ClassVar[When] = "end"
 
     @on("pangu.stripe_told")
@@ -55,8 +59,10 @@ class PiecesComeBack(Invariant):
     """PG20: as PG3, PG4 and PG9, for stripes; judged at the end of a run whose core was healed."""
 
     id = "PG20"
+    name = "pangu.stripes-repaired"
     needs = _CODED
     claim = "with a healthy core every stripe has all its pieces again, each on another server, where the master lists it"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     @on("pangu.stripe_told")
@@ -73,9 +79,3 @@ class PiecesComeBack(Invariant):
             )
         elif len({*servers}) < len(servers):
             self.broken(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")
-
-
-def stripe_invariants(config: CheckConfig) -> list[Invariant]:
-    """The invariants of stripes that apply with this configuration."""
-    found: list[Invariant] = [ParitiesComeFirst(), PiecesStay(), StripesDecode()]
-    return found if config.liveness is None else [*found, PiecesComeBack()]

@@ -1,1 +1,23 @@
 """Invariants that hold for the servers of every subsystem."""
+
+from __future__ import annotations
+
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant
+from feitian_sim.runtime.invariants.registrations import LeadersServe, NamesLeadToServers, NodesComeBack, WorkersRegister
+from feitian_sim.runtime.invariants.renewals import CapabilitiesAreRenewed, LeasesAreRenewed, NewsArrive
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of elections, registrations and renewals; causes come before their effects."""
+    if context.core is None:
+        return []
+    return [
+        LeadersServe(context.core),
+        NamesLeadToServers(context.core),
+        WorkersRegister(context.core),
+        CapabilitiesAreRenewed(context.core),
+        NewsArrive(context.core),
+        LeasesAreRenewed(context.core),
+        NodesComeBack(context.core),
+    ]

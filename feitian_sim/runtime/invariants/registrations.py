@@ -17,6 +17,7 @@ class WorkersRegister(Promises):
     """RG1: chunk servers, Tubos, agents of Shennong and hosts of ECS, as they and their leader see it."""
 
     id = "RG1"
+    name = "runtime.workers-register"
     needs = ("pangu", "fuxi", "shennong")
     claim = "with a healthy core, each worker that runs is registered with its leader, and each dead one is declared dead"
 
@@ -51,6 +52,7 @@ class LeadersServe(Promises):
     """RG2: elections and recoveries end, in each service."""
 
     id = "RG2"
+    name = "runtime.leaders-elected"
     needs = ("nuwa",)
     claim = "with a healthy core, each elected role has a leader that serves, and each member of a log follows it"
 
@@ -80,6 +82,7 @@ class NamesLeadToServers(Promises):
     """RG3: NW16 and KF7 for the services of the platform itself."""
 
     id = "RG3"
+    name = "runtime.discovery-accurate"
     needs = ("nuwa",)
     claim = "with a healthy core, the name of a service leads to its servers and no others, in Nuwa and on each machine"
 
@@ -134,6 +137,7 @@ class NodesComeBack(Promises):
     """DY6: the repair of offline nodes ends; DY1 judges the versions that they run."""
 
     id = "DY6"
+    name = "dayu.offline-nodes-catch-up"
     needs = ("dayu",)
     claim = "with a healthy core, a machine that was away is brought up to date, and Dayu counts it as back"
 

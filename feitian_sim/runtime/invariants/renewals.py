@@ -17,9 +17,11 @@ class CapabilitiesAreRenewed(Promises):
     """ZG8: renewals."""
 
     id = "ZG8"
+    name = "zhongkui.capabilities-renewed"
     needs = ("nuwa",)
     surely_with = ("renewals",)
     claim = "with a healthy core, each process whose capabilities are due for renewal gets new ones, unless it is barred"
+    remedy = "capabilities must be renewed within the run: make zhongkui.renew_before nearly as long as the lifetime"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
@@ -54,9 +56,11 @@ class NewsArrive(Promises):
     """ZG9: changes of keys, and revocations."""
 
     id = "ZG9"
+    name = "zhongkui.key-updates-propagate"
     needs = ("nuwa",)
     surely_with = ("key-rotation",)
     claim = "with a healthy core, each machine learns of every change of keys and every revocation"
+    remedy = "a key must change within the run: add a load of kind key-rotation"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
@@ -87,9 +91,11 @@ class LeasesAreRenewed(Invariant):
     """RN1: a lease that is not renewed may do no lasting harm, since what was lost is taken anew again and again."""
 
     id = "RN1"
+    name = "runtime.leases-renewed"
     needs = ("nuwa",)
     surely_with = ("pangu", "fuxi")
     claim = "in a core that has been healthy for the bound, no lease, session or registration of a living process expires"
+    remedy = "the run must last check.converge longer than its last fault or upgrade"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, core: Core) -> None:

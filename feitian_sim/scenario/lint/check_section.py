@@ -9,7 +9,7 @@ from feitian_sim.checking.config import BudgetConfig
 from feitian_sim.faults.cluster_names import places
 from feitian_sim.faults.swarm import PROFILES
 from feitian_sim.runtime.lint import Problem
-from feitian_sim.scenario.invariants import known_ids, safety_ids
+from feitian_sim.scenario.invariants import ids_and_names, known_invariants, safety_invariants
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.roles import log_sizes
@@ -23,7 +23,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
     check = scenario.check
     if check is None:
         return
-    ids = known_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+    ids = ids_and_names(known_invariants(scenario.subsystems))
     for name in check.invariants or ():
         if name not in ids:
             yield draft.problem(("check", "invariants"), _unknown("invariant", name, ids, "feitian list invariants"))
@@ -46,7 +46,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
         for name in check.liveness.core:
             if name not in machines:
                 yield draft.problem(("check", "liveness", "core"), _unknown("machine", name, tuple(machines)))
-        safety = safety_ids(invariant for one in scenario.subsystems for invariant in one.invariants)
+        safety = ids_and_names(safety_invariants(scenario.subsystems))
         named = ids if check.invariants is None else check.invariants
         if check.liveness.after >= scenario.duration and any(one not in safety for one in named):
             text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"

@@ -47,6 +47,7 @@ from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.subsystem import Subsystem, building_order, resolved
 from feitian_sim.scenario.custom_load_code import LoadCode
+from feitian_sim.scenario.invariants import invariants_for
 from feitian_sim.scenario.lint.batched_limits import check_memory
 from feitian_sim.scenario.load import Loaded
 from feitian_sim.scenario.metrics import library
@@ -416,7 +417,7 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     check = scenario.check
     if scenario.pangu is not None and check.budget.replicas > scenario.pangu.replicas:
         check = check.model_copy(update={"budget": check.budget.model_copy(update={"replicas": scenario.pangu.replicas})})
-    return Checker(check, facts, parts, [invariant for one in there for invariant in one.invariants])
+    return Checker(check, facts, parts, invariants_for(check, parts, scenario.subsystems))
 
 
 def build(

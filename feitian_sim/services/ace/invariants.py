@@ -12,6 +12,7 @@ from types import SimpleNamespace
 from typing import Any
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Handler, Invariant, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
 
@@ -25,6 +26,7 @@ class WritingPagesRunOnce(Invariant):
     """AC1: at most once, judged by what instances carry out."""
 
     id = "AC1"
+    name = "ace.writes-at-most-once"
     needs = _ACE
     surely_with = _LOADS
     claim = "a page that writes is carried out at most once for each request of a user"
@@ -49,6 +51,7 @@ class SickInstancesGetNothing(Invariant):
     """AC2: judged by the checks of each router."""
 
     id = "AC2"
+    name = "ace.no-routing-to-unhealthy"
     needs = _ACE
     surely_with = _LOADS
     claim = "a router sends no request to an instance that has failed its last health checks, or has passed none"
@@ -82,6 +85,7 @@ class ThreadsAreGivenBack(Invariant):
     """AC7: a count that leaks shows to users only when all threads of all instances seem to be taken."""
 
     id = "AC7"
+    name = "ace.no-thread-leaks"
     needs = _ACE
     surely_with = _LOADS
     claim = "a router counts no more requests at an instance than it has sent there and is still waiting for"
@@ -109,9 +113,11 @@ class NothingIsCutOff(Invariant):
     """AC3: judged by the pages that are under way when an instance says that it may be stopped."""
 
     id = "AC3"
+    name = "ace.graceful-drain"
     needs = _ACE
     surely_with = _LOADS
     claim = "an instance that leaves answers what it has begun, before it is stopped"
+    remedy = "an instance must leave: add a release to the application, or let it scale in"
 
     def __init__(self) -> None:
         super().__init__()
@@ -136,6 +142,7 @@ class InstancesAreLimited(Invariant):
     """AC4: judged by what is ordered and what leaves."""
 
     id = "AC4"
+    name = "ace.instance-limits"
     needs = _ACE
     claim = "an application has no more instances than it may, and none has the name of another"
 
@@ -164,8 +171,10 @@ class OldLeavesAfterNewServes(Invariant):
     """AC8: judged by which instances have ever served. Which of them are healthy, only the control server knows."""
 
     id = "AC8"
+    name = "ace.zero-downtime-release"
     needs = _ACE
     claim = "a release does not take away the last old instance before a new one has served"
+    remedy = "an instance must leave: add a release to the application, or let it scale in"
 
     def __init__(self) -> None:
         super().__init__()
@@ -201,6 +210,7 @@ class RequestsEndOnce(Invariant):
     """AC6: judged by browsers."""
 
     id = "AC6"
+    name = "ace.requests-end-once"
     needs = _LOADS
     claim = "each request of a user is answered, refused or timed out, once and in time"
 
@@ -236,6 +246,7 @@ class PagesAreServedAgain(AnsweredAgain):
     """
 
     id = "AC5"
+    name = "ace.available"
     needs = _LOADS
     claim = "with a healthy core, each request of a user gets its page, also while a version is released"
 
@@ -258,3 +269,19 @@ class PagesAreServedAgain(AnsweredAgain):
         else:
             outcome = "unknown" if fact.error else "ok"
             self._returned(now_ns, SimpleNamespace(client=fact.request, number=0, outcome=outcome, result=fact.error))
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of ACE."""
+    safety: list[Invariant] = [
+        WritingPagesRunOnce(),
+        SickInstancesGetNothing(),
+        ThreadsAreGivenBack(),
+        NothingIsCutOff(),
+        InstancesAreLimited(),
+        OldLeavesAfterNewServes(),
+        RequestsEndOnce(),
+    ]
+    if context.core is None:
+        return safety
+    return [*safety, PagesAreServedAgain(context.config, context.recoverable)]

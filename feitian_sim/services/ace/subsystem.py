@@ -29,4 +29,5 @@ ACE = Subsystem(
     refusals_in="feitian_sim.services.ace.messages:refusals_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
     build="feitian_sim.services.ace.wiring:build",
+    invariants="feitian_sim.services.ace.invariants:invariants",
 )

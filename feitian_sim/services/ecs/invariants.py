@@ -12,9 +12,12 @@ from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, Write
+
+_REMEDY = "add a load of kind ecs-instances whose instances use their disks"
 
 _ECS = ("ecs",)
 _LOADS = ("ecs-instances",)
@@ -39,10 +42,12 @@ class OneBootRuns(Invariant):
     """
 
     id = "EC1"
+    name = "ecs.no-split-brain"
     needs = _ECS
     surely_with = _LOADS
     is_built_on = True
     claim = "at any time at most one boot of an instance runs, on one host"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -97,9 +102,11 @@ class OneHostWrites(Invariant):
     """EC2: judged by the writes of programs, and by those of hosts to the files of disks."""
 
     id = "EC2"
+    name = "ecs.one-disk-writer"
     needs = _ECS
     surely_with = _LOADS
     claim = "only the one that has opened a disk last can write to it"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -126,9 +133,11 @@ class HostsHoldWhatFits(Invariant):
     """EC3: judged by the boots that run."""
 
     id = "EC3"
+    name = "ecs.no-overcommit"
     needs = _ECS
     surely_with = _LOADS
     claim = "the instances on a host never have more than it offers, and those of a group keep its limits"
+    remedy = _REMEDY
 
     def __init__(self, boots: OneBootRuns) -> None:
         super().__init__()
@@ -167,10 +176,12 @@ class DisksAreAsWritten(BlocksAreAsWritten):
     """EC4: PG14 for the disks of instances, by what programs read after boots, moves, snapshots and attachments."""
 
     id = "EC4"
+    name = "ecs.disk-reads-match-writes"
     needs = _ECS
     surely_with = _LOADS
     is_built_on = False
     claim = "a block of a disk is the last one written or, after a crash, one that was never flushed"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -220,9 +231,11 @@ class SnapshotsAreOfOneInstant(Invariant):
     """EC5: judged by the first read of each block of a disk that was made from a snapshot."""
 
     id = "EC5"
+    name = "ecs.point-in-time-snapshots"
     needs = _ECS
     surely_with = _LOADS
     claim = "a disk from a snapshot has the blocks that its source had at one instant while the snapshot was made"
+    remedy = "let the ecs-instances load make snapshots, and disks from them"
 
     def __init__(self) -> None:
         super().__init__()
@@ -308,7 +321,9 @@ class InstancesRunAgain(InstancesInTime):
     """EC6: judged by what the programs of instances do. One that has never published anything is not judged."""
 
     id = "EC6"
+    name = "ecs.instances-recover"
     claim = "with a healthy core, every instance that is to run does so"
+    remedy = _REMEDY
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
@@ -349,7 +364,9 @@ class InstanceRequestsEnd(InstancesInTime):
     """EC7: judged by the clients of ECS."""
 
     id = "EC7"
+    name = "ecs.requests-finish"
     claim = "with a healthy core, every request for an instance ends: migrations, stops and snapshots too"
+    remedy = _REMEDY
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
@@ -392,8 +409,10 @@ class PlacesAreGivenBack(Invariant):
     """EC8: judged by the books of the active master."""
 
     id = "EC8"
+    name = "ecs.no-allocation-leaks"
     needs = _ECS
     claim = "what an instance takes of a host is given back when it has ended there, or does not come"
+    remedy = _REMEDY
     when: ClassVar[When] = "end"
 
     @on("ecs.host_told")
@@ -408,9 +427,11 @@ class BootsAreInTheLog(Invariant):
     """EC9: judged by what Pangu has acknowledged to the master. The next master knows nothing else."""
 
     id = "EC9"
+    name = "ecs.boots-match-log"
     needs = _ECS
     surely_with = _LOADS
     claim = "an instance runs only as the boot, and on the host, that the master's log has"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -431,8 +452,10 @@ class DisksStay(Invariant):
     """EC10: judged by the refusals of Pangu. That it does not answer, or is full, is no fault of ECS."""
 
     id = "EC10"
+    name = "ecs.disks-in-use-protected"
     needs = _LOADS
     claim = "nobody opens or deletes the files of a disk that an instance still uses"
+    remedy = _REMEDY
 
     @on("ecs.disk_read", "ecs.disk_written")
     def _used(self, now_ns: int, fact: Any) -> None:
@@ -444,10 +467,10 @@ class DisksStay(Invariant):
             self.broken(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
 
 
-def instance_invariants() -> list[Invariant]:
-    """All that always hold."""
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of ECS."""
     boots = OneBootRuns()
-    return [
+    safety: list[Invariant] = [
         boots,
         OneHostWrites(),
         HostsHoldWhatFits(boots),
@@ -456,4 +479,11 @@ def instance_invariants() -> list[Invariant]:
         PlacesAreGivenBack(),
         BootsAreInTheLog(),
         DisksStay(),
+    ]
+    if context.core is None:
+        return safety
+    return [
+        *safety,
+        InstancesRunAgain(context.config, context.recoverable),
+        InstanceRequestsEnd(context.config, context.recoverable),
     ]

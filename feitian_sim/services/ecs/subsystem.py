@@ -35,4 +35,5 @@ ECS = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ecs.messages:refusals_in",
     build="feitian_sim.services.ecs.wiring:EcsCell",
+    invariants="feitian_sim.services.ecs.invariants:invariants",
 )

@@ -15,9 +15,12 @@ from itertools import product
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel.sql_connection import open_sql_connection
+
+_REMEDY = "add a load of kind odps-queries whose statements run as jobs and write tables"
 
 _ODPS = ("odps",)
 #: States of tables that one answer is compared with, at most.
@@ -80,8 +83,10 @@ class AnswersAreRight(Invariant):
     """OD1: judged by the rows that clients have read."""
 
     id = "OD1"
+    name = "odps.correct-results"
     needs = ("odps-queries",)
     claim = "the answer of a query is that of the reference engine, whatever fails while it runs"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -167,8 +172,10 @@ class OneOutputCounts(Invariant):
     """OD2: judged by the files that a query's result consists of."""
 
     id = "OD2"
+    name = "odps.one-attempt-commits"
     needs = _ODPS
     claim = "of each instance that writes the result of a query, the files of one attempt count"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -192,8 +199,10 @@ class QuotasHold(Invariant):
     """OD3: judged by what the master says of each project."""
 
     id = "OD3"
+    name = "odps.quota-limits"
     needs = _ODPS
     claim = "a project runs no more queries, and has no more bytes in its tables, than its quota"
+    remedy = _REMEDY
 
     @on("odps.quota_stands")
     def _stands(self, now_ns: int, fact: Any) -> None:
@@ -210,8 +219,10 @@ class StatementsEnd(Invariant):
     """OD4: judged by the clients of ODPS."""
 
     id = "OD4"
+    name = "odps.statements-finish"
     needs = ("odps-queries",)
     claim = "with a healthy core, every statement is answered"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
@@ -251,6 +262,9 @@ class StatementsEnd(Invariant):
                 self.broken(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")
 
 
-def query_invariants() -> list[Invariant]:
-    """Those that hold at all times."""
-    return [AnswersAreRight(), OneOutputCounts(), QuotasHold()]
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of ODPS."""
+    safety: list[Invariant] = [AnswersAreRight(), OneOutputCounts(), QuotasHold()]
+    if context.core is None:
+        return safety
+    return [*safety, StatementsEnd(context.config, context.recoverable)]

@@ -27,4 +27,5 @@ ODPS = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.odps.messages:refusals_in",
     build="feitian_sim.services.odps.wiring:OdpsCell",
+    invariants="feitian_sim.services.odps.invariants:invariants",
 )

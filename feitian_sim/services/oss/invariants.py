@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Any, ClassVar
 
+from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.history import Operation
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import AnsweredAgain
+from feitian_sim.checking.models import Refusal
+from feitian_sim.services.ots.invariants import RowGroup
 
 #: The folder of Pangu in which OSS keeps the bytes of objects.
 _FOLDER = "/oss/"
@@ -15,6 +22,7 @@ class ObjectsKeepTheirFiles(Invariant):
     """OS4: to a client this loss looks like any other error of a server, so its history does not show it."""
 
     id = "OS4"
+    name = "oss.no-dangling-objects"
     needs = ("object-history",)
     claim = "no file is deleted while the index names it as a part of an object"
 
@@ -29,9 +37,11 @@ class DeletedSpaceComesBack(Invariant):
     """OS3: judged when all buckets are deleted, by the files in the log of Pangu's masters."""
 
     id = "OS3"
+    name = "oss.no-space-leaks"
     needs = ("object-history",)
     surely_with = ("object-deletion",)
     claim = "with a healthy core, no file of OSS is left when all buckets have been deleted for the bound"
+    remedy = "all buckets must be deleted check.converge before the end: set delete_all in every object-history load"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig) -> None:
@@ -78,3 +88,73 @@ class DeletedSpaceComesBack(Invariant):
         self.evaluated += 1
         if self._files:
             self.broken(now_ns, f"all buckets are deleted, and {', '.join([*self._files][:3])} is still there")
+
+
+class LinearizableObjects(Linearizable):
+    """OS1: linearizability of each object of OSS, also as lists show it."""
+
+    id = "OS1"
+    name = "oss.linearizable"
+    needs = ("object-history",)
+    claim = "each object is linearizable: a write is read and listed at once, whole, or never"
+    service = "oss.objects"
+    model = RowGroup
+    operations: ClassVar[Mapping[str, str]] = {
+        **dict.fromkeys(("get", "part", "head"), "get"),
+        **dict.fromkeys(("put", "upload", "contested", "copy"), "put"),
+        "insert": "insert",
+        "delete": "delete",
+    }
+
+    def __init__(self) -> None:
+        super().__init__()
+        # Lists under way: for each object that there may be, what the list will say of it.
+        self._lists: dict[tuple[str, int], dict[str, Operation]] = {}
+
+    def _invoked(self, now_ns: int, fact: Any) -> None:
+        if fact.service == self.service and fact.op == "list":
+            self._lists[fact.client, fact.number] = {
+                name: self.history.invoke(fact.client, f"{fact.load}/{name}", "get", name, now_ns)
+                for name in fact.argument.split()
+            }
+        else:
+            super()._invoked(now_ns, fact)
+
+    def _returned(self, now_ns: int, fact: Any) -> None:
+        listed = self._lists.pop((fact.client, fact.number), None)
+        if listed is None:
+            super()._returned(now_ns, fact)
+            return
+        there = dict(one.split("=") for one in fact.result.split()) if fact.outcome == "ok" else {}
+        for name, operation in listed.items():
+            if fact.outcome == "ok":
+                self.history.ok(operation, there.get(name), now_ns)
+            else:
+                self.history.fail(operation, now_ns)
+
+    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+        """Each object is judged for itself."""
+        argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
+        return f"{fact.load}/{fact.key}", argument
+
+    def answered(self, op: str, text: str) -> Any:
+        """The operation's result."""
+        return Refusal(text[1:]) if text.startswith("!") else text or None
+
+
+class ObjectsAreServedAgain(AnsweredAgain):
+    """OS2: NW15 for the objects of OSS."""
+
+    id = "OS2"
+    name = "oss.available"
+    needs = ("object-history",)
+    claim = "with a healthy core, each operation on objects ends, and its effect is known"
+    service = "oss.objects"
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of OSS."""
+    safety: list[Invariant] = [LinearizableObjects(), ObjectsKeepTheirFiles()]
+    if context.core is None:
+        return safety
+    return [*safety, ObjectsAreServedAgain(context.config, context.recoverable), DeletedSpaceComesBack(context.config)]

@@ -17,4 +17,5 @@ OSS = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.oss.messages:refusals_in",
     build="feitian_sim.services.oss.wiring:OssCell",
+    invariants="feitian_sim.services.oss.invariants:invariants",
 )

@@ -18,4 +18,5 @@ OTS = Subsystem(
     refusals=(CONDITION_FAILED, ELSEWHERE),
     refusals_in="feitian_sim.services.ots.messages:refusals_in",
     build="feitian_sim.services.ots.wiring:OtsCell",
+    invariants="feitian_sim.services.ots.invariants:invariants",
 )

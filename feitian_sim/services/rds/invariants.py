@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, ClassVar, NamedTuple
 
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.history import UNKNOWN, History
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.linearizability import check_all
@@ -69,6 +70,7 @@ class SerializableBank(Invariant):
     """
 
     id = "RD1"
+    name = "rds.strictly-serializable"
     needs = ("rds-bank",)
     claim = "transactions are strictly serializable; replicas are no older than they say, restored databases no newer"
     when: ClassVar[When] = "end"
@@ -155,6 +157,7 @@ class MoneyIsConserved(Invariant):
     """RD2: what a client reads of a bank has the same total each time, whatever fails."""
 
     id = "RD2"
+    name = "rds.balance-conserved"
     needs = ("rds-bank",)
     claim = "all accounts of a bank together always have the same money"
 
@@ -184,6 +187,7 @@ class CommitsAreKept(Invariant):
     """RD3: a commit that was answered is in the log of every later primary."""
 
     id = "RD3"
+    name = "rds.no-lost-commits"
     needs = ("rds",)
     claim = "no primary lacks a transaction whose commit was answered, unless data loss was allowed"
 
@@ -213,6 +217,7 @@ class OnePrimaryCommits(Invariant):
     """RD4: fencing: a primary that was replaced answers no commit any more."""
 
     id = "RD4"
+    name = "rds.one-primary"
     needs = ("rds",)
     claim = "commits are answered by the newest primary only"
 
@@ -236,6 +241,7 @@ class LogsMatch(Invariant):
     """RD6: the log matching property. Clients notice its violation only if that member is read, or takes over."""
 
     id = "RD6"
+    name = "rds.log-matching"
     needs = ("rds",)
     claim = "a member that follows a primary has no record that this primary lacks"
 
@@ -261,6 +267,15 @@ class DatabasesAreServedAgain(AnsweredAgain):
     """RD5: NW15 for databases."""
 
     id = "RD5"
+    name = "rds.available"
     needs = ("rds-bank",)
     claim = "with a healthy core, each transaction of a database ends, and its effect is known"
     service = "rds"
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of RDS."""
+    safety: list[Invariant] = [OnePrimaryCommits(), CommitsAreKept(), LogsMatch(), MoneyIsConserved(), SerializableBank()]
+    if context.core is None:
+        return safety
+    return [*safety, DatabasesAreServedAgain(context.config, context.recoverable)]

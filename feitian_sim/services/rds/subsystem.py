@@ -27,4 +27,5 @@ RDS = Subsystem(
     refusals_in="feitian_sim.services.rds.messages:refusals_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
     build="feitian_sim.services.rds.wiring:build",
+    invariants="feitian_sim.services.rds.invariants:invariants",
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 
@@ -15,6 +16,7 @@ class WrongRequestsAreRefused(Invariant):
     """TN1: judged by the tables of the load ``wrong-requests``."""
 
     id = "TN1"
+    name = "tenants.invalid-requests-rejected"
     needs = _WRONG
     claim = "a wrong request is refused with its code, whatever fails"
 
@@ -31,8 +33,10 @@ class RefusalsLeaveNothing(Invariant):
     """TN2: judged by what a tenant reads after its wrong requests."""
 
     id = "TN2"
+    name = "tenants.rejections-have-no-effect"
     needs = _WRONG
     claim = "a refused request changes nothing"
+    remedy = "the wrong-requests load must end within the run: give it fewer requests, or a shorter think"
 
     def __init__(self) -> None:
         super().__init__()
@@ -81,6 +85,7 @@ class RefusalsCome(EndsInTime):
     """TN3: a server that answers a wrong request with an internal error, or keeps its locks, is tried for ever."""
 
     id = "TN3"
+    name = "tenants.invalid-requests-answered"
     needs = _WRONG
     claim = "with a healthy core, a wrong request gets its refusal, and right requests after it are served"
 
@@ -99,6 +104,7 @@ class VacatingEnds(EndsInTime):
     """TN4: judged by the operator of the load ``maintenance``, for machines of the core."""
 
     id = "TN4"
+    name = "tenants.evacuations-finish"
     needs = ("maintenance",)
     claim = "with a healthy core, a host, an agent of databases or a router is vacated when the operator asks for it"
 
@@ -110,3 +116,11 @@ class VacatingEnds(EndsInTime):
     @on("workloads.vacating_ended")
     def _ended(self, now_ns: int, fact: Any) -> None:
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of invalid requests and of maintenance."""
+    safety: list[Invariant] = [WrongRequestsAreRefused(), RefusalsLeaveNothing()]
+    if context.core is None:
+        return safety
+    return [*safety, RefusalsCome(context.config, context.recoverable), VacatingEnds(context.config, context.recoverable)]

@@ -1,0 +1,38 @@
+"""Liveness of the machines that Fuxi has disabled."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+from feitian_sim.checking.invariant import on
+from feitian_sim.checking.promises import Core, Open, Promises
+
+
+class DisabledMachinesReturn(Promises):
+    """FX10L: the blacklist of the cluster."""
+
+    id = "FX10L"
+    name = "fuxi.disabled-machines-return"
+    needs = ("fuxi",)
+    claim = "with a healthy core, a machine that was disabled for its failures is tried again after its time"
+
+    def __init__(self, core: Core) -> None:
+        super().__init__(core)
+        self._status: Any = None
+        # By machine: how often it has been enabled.
+        self._returns: dict[str, int] = {}
+
+    @on("fuxi.machines_status")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        self._status = fact
+
+    @on("fuxi.machine_enabled")
+    def _enabled(self, now_ns: int, fact: Any) -> None:
+        self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
+
+    def open(self, now_ns: int) -> Iterator[Open]:
+        """The disabled machines of the core."""
+        self.evaluated += 1
+        for machine in self.core.among(self._status.disabled):
+            yield Open((machine, self._returns.get(machine)), f"{machine} is disabled", self._status.back_after_ns)

@@ -1,0 +1,94 @@
+"""Linearizability of the histories of Nuwa's clients."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping
+from typing import Any, ClassVar
+
+from feitian_sim.checking.client_histories import Linearizable
+from feitian_sim.checking.models import Deterministic, Refusal, State
+
+
+class TreeNode(Deterministic):
+    """One path of a coordination service. State: (value, version), or None where there is no node.
+
+    A created node has version 0, also if the path existed before; each write adds exactly 1.
+
+    Operations and their results: create(value) None or exists; delete(version or None) None, no-node or bad-version;
+    exists bool; get, stat, put and cas as for a ``Register``, or no-node.
+    """
+
+    reads = frozenset({"get", "stat", "exists"})
+
+    def initial(self) -> State:
+        """There is no node."""
+        return None
+
+    def apply(self, state: tuple[Hashable, int] | None, op: str, argument: Any) -> tuple[object, State]:
+        """See the class docstring."""
+        match op:
+            case "create":
+                return (None, (argument, 0)) if state is None else (Refusal.EXISTS, state)
+            case "exists":
+                return state is not None, state
+            case "get" | "stat" | "put" | "cas" | "delete":
+                return (Refusal.NO_NODE, None) if state is None else self._of_node(state, op, argument)
+        raise ValueError(f"a node has no operation {op}")
+
+    @staticmethod
+    def _of_node(state: tuple[Hashable, int], op: str, argument: Any) -> tuple[object, State]:
+        value, version = state
+        match op:
+            case "get":
+                return value, state
+            case "stat":
+                return version, state
+            case "put":
+                return version + 1, (argument, version + 1)
+            case "delete":
+                return (None, None) if argument is None or argument == version else (Refusal.BAD_VERSION, state)
+        new, expected = argument
+        return (version + 1, (new, version + 1)) if expected == version else (Refusal.BAD_VERSION, state)
+
+
+class LinearizableNodes(Linearizable):
+    """NW6: linearizability of Nuwa."""
+
+    id = "NW6"
+    name = "nuwa.linearizable"
+    needs = ("nuwa-history",)
+    claim = "writes and fresh reads of Nuwa's files are linearizable"
+    service = "nuwa"
+    model = TreeNode
+    operations: ClassVar[Mapping[str, str]] = {
+        "fresh": "get",
+        **{op: op for op in ("put", "cas", "create", "delete", "stat")},
+    }
+
+    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+        """The object of the operation, and its argument."""
+        return f"{fact.load}/{fact.key}", _argument(op, fact.argument)
+
+    def answered(self, op: str, text: str) -> Any:
+        """The operation's result."""
+        return _result(op, text)
+
+
+def _argument(op: str, text: str) -> Any:
+    if op == "cas":
+        version, _, value = text.partition(":")
+        return value, int(version)
+    if op == "delete":
+        return None
+    return text
+
+
+def _result(op: str, text: str) -> Any:
+    if text.startswith("!"):
+        return Refusal(text[1:])
+    match op:
+        case "put" | "cas" | "stat":
+            return int(text)
+        case "get":
+            return text
+    return None

@@ -1,0 +1,229 @@
+"""Liveness of Nuwa: operations end, leaders are stable, sessions expire and watches fire."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any, ClassVar
+
+from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
+
+#: The most elections of a group that are accepted after the bound.
+_ELECTIONS = 2
+
+
+class NodesAreServedAgain(AnsweredAgain):
+    """NW15, judged by the histories of clients."""
+
+    id = "NW15"
+    name = "nuwa.available"
+    needs = ("nuwa-history",)
+    claim = "with a healthy core, every open or new operation ends, and its effect is known"
+    service = "nuwa"
+
+
+class OneLeaderStays(Invariant):
+    """NW15a: a member that can send but not receive must not depose one leader after the other."""
+
+    id = "NW15a"
+    name = "replog.stable-leader"
+    needs = ("nuwa",)
+    claim = "in a core that has been healthy for the bound, leaders are not elected again and again"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
+        super().__init__()
+        self._recoverable = recoverable
+        assert config.liveness is not None
+        self._from_ns = config.liveness.after + config.converge
+        self._quiet_ns = config.end_early.quiet if config.end_early is not None else config.converge
+        #: The last election, or when the core was healed.
+        self._last_ns = config.liveness.after
+        self._elections: dict[str, int] = {}
+
+    @on("history.invoked")
+    def _seen(self, now_ns: int, fact: Any) -> None:
+        if now_ns >= self._from_ns:
+            self.evaluated += 1
+
+    def settled(self, now_ns: int) -> bool:
+        """The leaders have been stable for a while: a member that deposes others would have stood for election by now."""
+        return now_ns - self._last_ns >= self._quiet_ns
+
+    def at_end(self, now_ns: int) -> None:
+        """A leader that stayed counts as judged."""
+        self.evaluated += self.settled(now_ns)
+
+    @on("dayu.process_stopped")
+    def _upgraded(self, now_ns: int, fact: Any) -> None:
+        """A rollout restarts leaders on purpose."""
+        self._elections.clear()
+
+    @on("replog.leader_elected")
+    def _elected(self, now_ns: int, fact: Any) -> None:
+        self._last_ns = max(self._last_ns, now_ns)
+        if now_ns < self._from_ns:
+            return
+        # One election may still follow from earlier faults, and a second one from the first.
+        elections = self._elections[fact.group] = self._elections.get(fact.group, 0) + 1
+        if elections > _ELECTIONS and not self._recoverable.why_not():
+            late_s = (now_ns - self._from_ns) / 1e9
+            self.broken(now_ns, f"member {fact.member} of {fact.group} was elected {late_s:.2f} s after the bound")
+
+
+class SilentSessionsEnd(Invariant):
+    """NW9, liveness: abandoned sessions expire."""
+
+    id = "NW9L"
+    name = "nuwa.dead-sessions-expire"
+    needs = ("nuwa",)
+    claim = "with a healthy core, the session of a dead client ends, and its ephemeral files are deleted"
+    remedy = "a client must lose its session: add a load of kind lock with a session shorter than the faults"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, tree: TreeIsAsCommanded, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._tree = tree
+        self._recoverable = recoverable
+        self._healed_ns = config.liveness.after
+        self._bound_ns = config.converge
+        self._timeouts: dict[int, int] = {}
+        self._lost: dict[int, int] = {}
+
+    @on("nuwa.session_founded")
+    def _began(self, now_ns: int, fact: Any) -> None:
+        self._timeouts[fact.session] = fact.timeout_ns
+
+    @on("nuwa.session_lost")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self._lost[fact.session] = now_ns
+
+    def settled(self, now_ns: int) -> bool:
+        """All lost sessions have ended."""
+        return not any(session in self._tree.model.sessions for session in self._lost)
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the lost sessions."""
+        model = self._tree.model
+        for session, lost_ns in self._lost.items():
+            if session not in self._timeouts:
+                continue
+            due_ns = max(lost_ns, self._healed_ns) + self._timeouts[session] + self._bound_ns
+            if session not in model.sessions:
+                self.evaluated += 1
+                continue
+            if due_ns > now_ns:
+                continue
+            self.evaluated += 1
+            if not self._recoverable.why_not():
+                self.broken(
+                    now_ns, f"session {session} is still open {(now_ns - lost_ns) / 1e9:.1f} s after its client was gone"
+                )
+
+
+class NoticesArrive(Invariant):
+    """NW10, liveness: watches fire."""
+
+    id = "NW10L"
+    name = "nuwa.watches-fire"
+    needs = ("nuwa-history",)
+    claim = "with a healthy core, a watch fires when its file has changed"
+    remedy = "give the nuwa-history load more operations on fewer files, so that a watched file changes"
+    when: ClassVar[When] = "liveness"
+
+    def __init__(self, config: CheckConfig, tree: TreeIsAsCommanded, recoverable: Recoverable) -> None:
+        super().__init__()
+        assert config.liveness is not None
+        self._tree = tree
+        self._recoverable = recoverable
+        self._healed_ns = config.liveness.after
+        self._bound_ns = config.converge
+        self._core = config.liveness.core
+        self._waiting: dict[tuple[str, int], Any] = {}
+        # By watch: the slot shown by the read that set it. By client: watches whose read has no answer yet, by path and
+        # time of the read, since the later of two reads may be answered first.
+        self._since: dict[tuple[str, int], int] = {}
+        self._asked: dict[str, dict[tuple[str, int], int]] = {}
+        self._over: dict[str, None] = {}
+        self._times: dict[int, int] = {}
+
+    @on("nuwa.watch_set")
+    def _set(self, now_ns: int, fact: Any) -> None:
+        # A server outside the core may never hear anything again.
+        _, is_server, machine = fact.owner.partition("@")
+        if fact.what == "node" and (not is_server or machine in self._core):
+            self._waiting[fact.owner, fact.number] = fact
+            self._asked.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
+
+    @on("nuwa.operation")
+    def _read(self, now_ns: int, fact: Any) -> None:
+        if fact.op not in ("get", "stat"):
+            return
+        number = self._asked.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
+        if number is None:
+            return
+        if fact.error in ("", "no-node"):
+            self._since[fact.owner, number] = fact.zxid
+        else:
+            self._waiting.pop((fact.owner, number), None)
+
+    @on("nuwa.notice")
+    def _told(self, now_ns: int, fact: Any) -> None:
+        if self._waiting.pop((fact.owner, fact.number), None) is not None:
+            self.evaluated += 1
+
+    @on("nuwa.session_lost")
+    def _lost(self, now_ns: int, fact: Any) -> None:
+        self._over[fact.owner] = None
+
+    @on("nuwa.session_opened")
+    def _opened(self, now_ns: int, fact: Any) -> None:
+        """A restarted client has the same name and numbers its watches anew."""
+        self._forget(fact.owner, fact.session)
+
+    @on("hardware.process_ended")
+    def _ended(self, now_ns: int, fact: Any) -> None:
+        self._forget(f"{fact.role}@{fact.machine}")
+
+    def _forget(self, owner: str, but_session: int | None = None) -> None:
+        """Drop the watches of the owner's other sessions: their client is gone."""
+        gone = [key for key, watch in self._waiting.items() if key[0] == owner and watch.session != but_session]
+        for key in gone:
+            del self._waiting[key]
+            self._since.pop(key, None)
+        if gone:
+            self._asked.pop(owner, None)
+
+    @on("nuwa.applied")
+    def _applied(self, now_ns: int, fact: Any) -> None:
+        self._times.setdefault(fact.slot, now_ns)
+
+    def settled(self, now_ns: int) -> bool:
+        """No notification is due."""
+        return next(self._owed(), None) is None
+
+    def _owed(self) -> Iterator[tuple[Any, int, int]]:
+        """Watches whose change has happened: each with the slot that its client has seen, and that of the change."""
+        for (owner, number), watch in self._waiting.items():
+            since = self._since.get((owner, number))
+            if owner in self._over or since is None or self._is_over(watch.session):
+                continue
+            changed = (slot for slot in self._tree.model.changes.get(watch.path, ()) if slot > since)
+            first = next(changed, None)
+            if first is not None:
+                yield watch, since, first
+
+    def _is_over(self, session: int) -> bool:
+        """Whether a session of the tree has ended. Sessions that only one server knows are not in the tree."""
+        return session > 0 and session not in self._tree.model.sessions
+
+    def at_end(self, now_ns: int) -> None:
+        """Judge the notifications that are due."""
+        for watch, since, changed in self._owed():
+            due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
+            if due_ns <= now_ns and not self._recoverable.why_not():
+                text = f"watch {watch.number} of {watch.owner} never told that {watch.path} changed in slot {changed}"
+                self.broken(now_ns, f"{text}, after slot {since}")

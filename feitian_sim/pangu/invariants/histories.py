@@ -1,0 +1,58 @@
+"""Linearizability of the histories of Pangu's clients."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, ClassVar
+
+from feitian_sim.checking.client_histories import Linearizable
+from feitian_sim.checking.models import Refusal
+from feitian_sim.pangu.invariants.file_system_model import FileSystem, parent
+
+#: Operations on files, whose names are the same in the model.
+_FILES = ("create", "write", "delete", "undelete", "rename", "exists", "snapshot", "truncate", "size", "open", "close")
+_DIRECTORIES = ("make_directory", "remove_directory")
+
+
+class LinearizableTree(Linearizable):
+    """PG8: linearizability of Pangu's directory tree."""
+
+    id = "PG8"
+    name = "pangu.linearizable-namespace"
+    needs = ("file-history",)
+    claim = "the operations of clients on Pangu's files and directories are linearizable"
+    service = "pangu"
+    model = FileSystem
+    operations: ClassVar[Mapping[str, str]] = {op: op for op in _FILES + _DIRECTORIES} | {"list": "names", "read": "size"}
+
+    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+        """All files of a load are one object, since a rename touches two names and a list touches all."""
+        return fact.load, _file_argument(fact, op)
+
+    def answered(self, op: str, text: str) -> Any:
+        """The operation's result."""
+        if text.startswith("!"):
+            return Refusal(text[1:])
+        match op:
+            case "names":
+                return tuple(text.split(",")) if text else ()
+            case "exists":
+                return text == "yes"
+            case "size":
+                return int(text)
+        return None
+
+
+def _file_argument(fact: Any, op: str) -> Any:
+    match op:
+        case "names" | "make_directory" | "remove_directory":
+            return parent(fact.key)
+        case "rename" | "snapshot":
+            return fact.key, fact.argument
+        case "write":
+            return fact.key, int(fact.argument)
+        case "truncate":
+            return fact.key, int(fact.argument), fact.client
+        case "open" | "close":
+            return fact.key, fact.client
+    return fact.key

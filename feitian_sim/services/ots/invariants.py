@@ -1,0 +1,109 @@
+"""Invariants of OTS: rows are linearizable, and are served again after faults."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, ClassVar
+
+from feitian_sim.checking.client_histories import Linearizable
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.invariant import Invariant
+from feitian_sim.checking.liveness import AnsweredAgain
+from feitian_sim.checking.models import Deterministic, Refusal, State
+
+
+class RowGroup(Deterministic):
+    """Rows of a table that are always in one partition. State: a sorted tuple of (row, value).
+
+    Operations and their results: get(row) value or None; put((row, value)), delete(row) None; insert((row, value)) None
+    or exists; swap((row, old, new)) None or bad-version; pair((row, other row, value)) None; scan the state.
+    """
+
+    reads = frozenset({"get", "scan"})
+
+    def initial(self) -> State:
+        """No rows."""
+        return ()
+
+    def apply(self, state: tuple[tuple[str, str], ...], op: str, argument: Any) -> tuple[object, State]:
+        """See the class docstring."""
+        if op == "scan":
+            return state, state
+        rows = dict(state)
+        match op:
+            case "get":
+                return rows.get(argument), state
+            case "put":
+                row, rows[row] = argument
+            case "insert":
+                row, value = argument
+                if row in rows:
+                    return Refusal.EXISTS, state
+                rows[row] = value
+            case "swap":
+                row, old, new = argument
+                if rows.get(row) != old:
+                    return Refusal.BAD_VERSION, state
+                rows[row] = new
+            case "delete":
+                rows.pop(argument, None)
+            case "pair":
+                row, other, value = argument
+                rows[row] = rows[other] = value
+            case _:
+                raise ValueError(f"a group of rows has no operation {op}")
+        return None, tuple(sorted(rows.items()))
+
+
+class LinearizableRows(Linearizable):
+    """OT1: linearizability of OTS's rows, and of scans of a partition."""
+
+    id = "OT1"
+    name = "ots.linearizable"
+    needs = ("table-history",)
+    claim = "the operations of clients on the rows of a partition are linearizable, scans and writes together included"
+    service = "ots.rows"
+    model = RowGroup
+    operations: ClassVar[Mapping[str, str]] = {
+        "update": "put",
+        **{op: op for op in ("get", "put", "insert", "swap", "delete", "pair", "scan")},
+        "batch": "put",
+    }
+
+    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+        """The rows of a group are one object, since a scan reads all of them."""
+        group, _, row = fact.key.partition("/")
+        match op:
+            case "scan":
+                argument: Any = None
+            case "get" | "delete":
+                argument = row
+            case _:
+                argument = (row, *fact.argument.split(">"))
+        return f"{fact.load}/{group}", argument
+
+    def answered(self, op: str, text: str) -> Any:
+        """The operation's result."""
+        if text.startswith("!"):
+            return Refusal(text[1:])
+        if op == "scan":
+            return tuple(tuple(row.split("=")) for row in text.split())
+        return text or None
+
+
+class RowsAreServedAgain(AnsweredAgain):
+    """OT2: NW15 for the rows of OTS."""
+
+    id = "OT2"
+    name = "ots.available"
+    needs = ("table-history",)
+    claim = "with a healthy core, every partition is served: each operation on rows ends, and its effect is known"
+    service = "ots.rows"
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of OTS."""
+    safety: list[Invariant] = [LinearizableRows()]
+    if context.core is None:
+        return safety
+    return [*safety, RowsAreServedAgain(context.config, context.recoverable)]
