@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.history import History, Operation
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.linearizability import check_all
@@ -27,7 +28,7 @@ class Linearizable(Invariant, ABC):
         self._open: dict[tuple[str, int], Operation] = {}
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service != self.service:
             return
         op = self.operations.get(fact.op)
@@ -36,7 +37,7 @@ class Linearizable(Invariant, ABC):
             self._open[fact.client, fact.number] = self.history.invoke(fact.client, key, op, argument, now_ns)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
         operation = self._open.pop((fact.client, fact.number), None)
         if operation is None:
             return
@@ -48,7 +49,7 @@ class Linearizable(Invariant, ABC):
             self.history.unknown(operation)
 
     @abstractmethod
-    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The object of the operation, and its argument."""
 
     @abstractmethod

@@ -6,8 +6,9 @@ That is judged here by what happened to the disks, independently of the protocol
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.memberships import KnowsMembers
@@ -33,12 +34,12 @@ class Recoverable(KnowsMembers):
         self._outside[role] = "" if 2 * in_core > members else f"{in_core} of {members} of {role} are in the core"
 
     @on("replog.members")
-    def _founded(self, now_ns: int, fact: Any) -> None:
+    def _founded(self, now_ns: int, fact: protocols.GroupFounded) -> None:
         self.evaluated += 1
         super()._founded(now_ns, fact)
 
     @on("replog.member_blank")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: protocols.MemberBlank) -> None:
         self._blank.setdefault(fact.group, {})[fact.member] = None
 
     def why_not(self) -> str:
@@ -68,16 +69,16 @@ class AnsweredAgain(Invariant):
         self._healed_ns = config.liveness.after
         self._from_ns = config.liveness.after + config.converge
         self._bound_ns = config.converge
-        self._open: dict[tuple[str, int], tuple[int, Any]] = {}
+        self._open: dict[tuple[str, int], tuple[int, protocols.Invoked]] = {}
         self._is_served = False
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service == self.service:
             self._open[fact.client, fact.number] = (now_ns, fact)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None:
             return

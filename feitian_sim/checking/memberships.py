@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any
-
+from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
 
 
@@ -16,11 +15,11 @@ class KnowsMembers(Invariant):
         self.memberships: dict[str, dict[int, frozenset[int]]] = {}
 
     @on("replog.members")
-    def _founded(self, now_ns: int, fact: Any) -> None:
+    def _founded(self, now_ns: int, fact: protocols.GroupFounded) -> None:
         self.memberships.setdefault(fact.group, {0: frozenset(range(fact.count))})
 
     @on("replog.members_changed")
-    def _changed(self, now_ns: int, fact: Any) -> None:
+    def _changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
         self.memberships[fact.group].setdefault(fact.slot, members_in(fact))
 
     def members_for(self, group: str, slot: float = float("inf")) -> frozenset[int]:
@@ -29,6 +28,6 @@ class KnowsMembers(Invariant):
         return known[max((since for since in known if since < slot), default=0)]
 
 
-def members_in(fact: Any) -> frozenset[int]:
+def members_in(fact: protocols.MembersChanged) -> frozenset[int]:
     """The members that a fact ``replog.members_changed`` names."""
     return frozenset(map(int, fact.members.split(",")))

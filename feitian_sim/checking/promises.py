@@ -9,8 +9,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Hashable, Iterator
-from typing import Any, ClassVar, NamedTuple
+from typing import ClassVar, NamedTuple
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
@@ -40,18 +41,18 @@ class Core(Invariant):
         self.healed_ns = config.liveness.after
         self.bound_ns = config.converge
         self.replicas = config.budget.replicas
-        self.roles: dict[str, Any] = {}
+        self.roles: dict[str, protocols.RoleStatus] = {}
         self._recoverable = recoverable
         # Chunks that a fault has damaged, and whether no good copy is within reach.
         self._is_unreadable: dict[int, bool] = {}
 
     @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: Any) -> None:
+    def _damaged(self, now_ns: int, fact: protocols.DiskDamaged) -> None:
         for word in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
             self._is_unreadable.setdefault(int(word), False)
 
     @on("pangu.chunk_unavailable", "pangu.chunk_available")
-    def _reached(self, now_ns: int, fact: Any) -> None:
+    def _reached(self, now_ns: int, fact: protocols.ChunkUnavailable | protocols.ChunkAvailable) -> None:
         if fact.chunk in self._is_unreadable:
             self._is_unreadable[fact.chunk] = fact.kind == "pangu.chunk_unavailable"
 
@@ -61,7 +62,7 @@ class Core(Invariant):
         return any(self._is_unreadable.values())
 
     @on("runtime.role_status")
-    def _role(self, now_ns: int, fact: Any) -> None:
+    def _role(self, now_ns: int, fact: protocols.RoleStatus) -> None:
         self.evaluated += 1
         self.roles[fact.role] = fact
         if fact.is_quorum:
@@ -111,7 +112,7 @@ class Promises(Invariant, ABC):
         self.broken(now_ns, text)
 
     @on("run.inspected")
-    def _inspected(self, now_ns: int, fact: Any) -> None:
+    def _inspected(self, now_ns: int, fact: protocols.Inspected) -> None:
         before, self._since_ns, self._is_settled = self._since_ns, {}, True
         for promise in self.open(now_ns) if self.core.is_healthy else ():
             since_ns = self._since_ns[promise.key] = before.get(promise.key, now_ns)

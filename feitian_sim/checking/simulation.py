@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Any
-
+from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+from feitian_sim.kernel import simulation as kernel_simulation
 
 
 class TimeNeverGoesBack(Invariant):
@@ -20,7 +21,7 @@ class TimeNeverGoesBack(Invariant):
         self._last_ns = 0
 
     @on("history.invoked", "history.returned", "nuwa.applied", "pangu.operation")
-    def _next(self, now_ns: int, _: Any) -> None:
+    def _next(self, now_ns: int, _: Fact) -> None:
         self.evaluated += 1
         if now_ns < self._last_ns:
             self.broken(now_ns, f"a fact of {now_ns} ns came after one of {self._last_ns} ns")
@@ -36,7 +37,7 @@ class TimeGoesOn(Invariant):
     claim = "no loop of events runs for ever within one instant"
 
     @on("kernel.time_stood_still")
-    def _stood(self, now_ns: int, fact: Any) -> None:
+    def _stood(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
         # Also where only other invariants are asked for: the run could not reach them.
         self.is_judging = True
         self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not go on")
@@ -61,32 +62,32 @@ class DeadIsDead(Invariant):
         self._machines: dict[tuple[str, int], str] = {}
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
         self.evaluated += 1
         if fact.machine in self._down:
             self.broken(now_ns, f"{fact.role} began on {fact.machine}, which is down")
         self._dead.pop((fact.machine, fact.role), None)
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: protocols.ProcessEnded) -> None:
         self._dead[fact.machine, fact.role] = fact.incarnation
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: protocols.MachineCrashed) -> None:
         self._down[fact.machine] = None
 
     @on("hardware.machine_restarted")
-    def _restarted(self, now_ns: int, fact: Any) -> None:
+    def _restarted(self, now_ns: int, fact: protocols.MachineRestarted) -> None:
         self._down.pop(fact.machine, None)
 
     @on("pangu.master_ready")
-    def _spoke(self, now_ns: int, fact: Any) -> None:
+    def _spoke(self, now_ns: int, fact: protocols.MasterReady) -> None:
         self.evaluated += 1
         if fact.machine in self._down or (fact.machine, "pangu.master") in self._dead:
             self.broken(now_ns, f"a dead master on {fact.machine} began to lead")
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:
         self.evaluated += 1
         if fact.server in self._down or (fact.server, "pangu.chunkserver") in self._dead:
             self.broken(now_ns, f"a dead chunk server on {fact.server} stored version {fact.version} of {fact.chunk}")
@@ -108,19 +109,19 @@ class EverythingEnds(Invariant):
         self._has_pangu = False
 
     @on("faults.started")
-    def _struck(self, now_ns: int, fact: Any) -> None:
+    def _struck(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("pangu.master_ready")
-    def _led(self, now_ns: int, fact: Any) -> None:
+    def _led(self, now_ns: int, fact: Fact) -> None:
         self._has_pangu = True
 
     @on("history.invoked")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: protocols.Invoked) -> None:
         self._open[fact.client, fact.number] = self._has_pangu or fact.service != "pangu"
 
     @on("history.returned")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: protocols.Returned) -> None:
         self.evaluated += 1
         was_served = self._open.pop((fact.client, fact.number), None)
         if was_served is None:

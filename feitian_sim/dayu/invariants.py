@@ -6,12 +6,20 @@ Dayu stops them. Of Dayu they know the orders, and the care that the scenario as
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.kernel import unfinished as kernel_unfinished
+
+if TYPE_CHECKING:
+    from feitian_sim.dayu import facts
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.runtime import status_facts as runtime_status_facts
 
 _REMEDY = "add a rollout to the section dayu that ends within the run"
 
@@ -31,7 +39,7 @@ def _numbers(version: str) -> list[int]:
     return [int(part) for part in version.split(".")]
 
 
-def _quorum(role: Any) -> int:
+def _quorum(role: facts.RoleKnown) -> int:
     """The least number of a group's servers that must run."""
     return len(role.machines.split()) // 2 + 1 if role.has_log else 1
 
@@ -51,12 +59,12 @@ class VersionsAreInstalled(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self.care: Any = None
-        self.roles: dict[str, Any] = {}
+        self.roles: dict[str, facts.RoleKnown] = {}
         #: The version of each process that has ever run, and since when it has that.
         self.running: dict[Process, str] = {}
         self.since_ns: dict[Process, int] = {}
         #: Processes that Dayu has stopped and that have not run again, each with the fact.
-        self.stopped: dict[Process, Any] = {}
+        self.stopped: dict[Process, facts.ProcessStopped] = {}
         #: Processes that are down for another reason, and since when.
         self.down: dict[Process, int] = {}
         #: Machines that a fault has taken.
@@ -84,23 +92,23 @@ class VersionsAreInstalled(Invariant):
         return machines
 
     @on("dayu.care_taken")
-    def _careful(self, now_ns: int, fact: Any) -> None:
+    def _careful(self, now_ns: int, fact: facts.CareTaken) -> None:
         self.care = fact
 
     @on("dayu.role_known")
-    def _known(self, now_ns: int, fact: Any) -> None:
+    def _known(self, now_ns: int, fact: facts.RoleKnown) -> None:
         self.roles[fact.role] = fact
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self.crashed[fact.machine] = None
 
     @on("hardware.machine_restarted")
-    def _restarted(self, now_ns: int, fact: Any) -> None:
+    def _restarted(self, now_ns: int, fact: hardware_facts.MachineRestarted) -> None:
         self.crashed.pop(fact.machine, None)
 
     @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: Any) -> None:
+    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
         self.leaving[fact.machine] = fact.action == "decommission"
 
     def is_excused(self, machine: str) -> bool:
@@ -108,15 +116,15 @@ class VersionsAreInstalled(Invariant):
         return machine in self.away or (machine in self.crashed and self.leaving.get(machine, False))
 
     @on("dayu.node_away")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: facts.NodeAway) -> None:
         self.away[fact.machine] = now_ns
 
     @on("dayu.node_back")
-    def _back(self, now_ns: int, fact: Any) -> None:
+    def _back(self, now_ns: int, fact: facts.NodeBack) -> None:
         self.away.pop(fact.machine, None)
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: Any) -> None:
+    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         self.evaluated += 1
         process, text = (fact.machine, fact.role), f"{fact.role} on {fact.machine} was stopped for {fact.version}"
         if self.version(process) == fact.version and process not in self.down:
@@ -127,11 +135,11 @@ class VersionsAreInstalled(Invariant):
         self.stopped[process] = fact
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         self.down[fact.machine, fact.role] = now_ns
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
         process = (fact.machine, fact.role)
         is_known, before = process in self.running, self.version(process)
         stopped = self.stopped.pop(process, None)
@@ -148,7 +156,7 @@ class VersionsAreInstalled(Invariant):
                 self.broken(now_ns, f"{text}, and was not stopped for it")
 
     @on("hardware.machine_switched_off")
-    def _removed(self, now_ns: int, fact: Any) -> None:
+    def _removed(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
         for process in [one for one in self.running if one[0] == fact.machine]:
             del self.running[process]
             self.stopped.pop(process, None)
@@ -168,7 +176,7 @@ class EnoughGoOn(Invariant):
         self._installed = installed
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: Any) -> None:
+    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         installed, role = self._installed, self._installed.roles[fact.role]
         self.evaluated += 1
         machines = role.machines.split()
@@ -191,7 +199,7 @@ class EnoughGoOn(Invariant):
         if len(at_once) > most or len(racks) > 1:
             self.broken(now_ns, f"{' '.join(at_once)} are without {fact.role} at once, of at most {most} in one rack")
 
-    def _judge_group(self, now_ns: int, fact: Any, machines: list[str]) -> None:
+    def _judge_group(self, now_ns: int, fact: facts.ProcessStopped, machines: list[str]) -> None:
         installed, majority = self._installed, _quorum(self._installed.roles[fact.role])
         if (fact.machine, fact.role) in installed.down:
             return
@@ -221,7 +229,7 @@ class GatesAreKept(Invariant):
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
         self._installed = installed
-        self._ordered: dict[tuple[int, int], Any] = {}
+        self._ordered: dict[tuple[int, int], facts.BatchOrdered] = {}
         # The machines of each batch that were away when it was ordered, or since: it does not wait for their soak.
         self._away: dict[tuple[int, int], list[str]] = {}
         # Whether the operator has opened the gate.
@@ -230,30 +238,30 @@ class GatesAreKept(Invariant):
         self._unregistered: dict[str, None] = {}
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: hardware_facts.ProcessStarted) -> None:
         if fact.role == _CHUNK_SERVER and now_ns:
             self._unregistered[fact.machine] = None
 
     @on("pangu.master_heard")
-    def _heard(self, now_ns: int, fact: Any) -> None:
+    def _heard(self, now_ns: int, fact: pangu_trace_facts.MasterHeard) -> None:
         self._unregistered.pop(fact.server, None)
 
     @on("dayu.installed")
-    def _done(self, now_ns: int, fact: Any) -> None:
+    def _done(self, now_ns: int, fact: facts.Installed) -> None:
         if fact.role == _CHUNK_SERVER and not fact.error and fact.machine in self._unregistered:
             self.broken(now_ns, f"{fact.role} {fact.version} on {fact.machine} counts as serving, and no master knows it")
 
     @on("dayu.node_away")
-    def _left(self, now_ns: int, fact: Any) -> None:
+    def _left(self, now_ns: int, fact: facts.NodeAway) -> None:
         if self._away:
             self._away[next(reversed(self._away))].append(fact.machine)
 
     @on("dayu.gate_judged")
-    def _judged(self, now_ns: int, fact: Any) -> None:
+    def _judged(self, now_ns: int, fact: facts.GateJudged) -> None:
         self._is_opened = fact.verdict == "pause"
 
     @on("dayu.batch_ordered")
-    def _next(self, now_ns: int, fact: Any) -> None:
+    def _next(self, now_ns: int, fact: facts.BatchOrdered) -> None:
         self.evaluated += 1
         text = f"batch {fact.place} of rollout {fact.rollout} was ordered"
         key = (fact.rollout, fact.place)
@@ -291,14 +299,14 @@ class NeedsAreThere(Invariant):
     def __init__(self, installed: VersionsAreInstalled) -> None:
         super().__init__()
         self._installed = installed
-        self._needs: list[Any] = []
+        self._needs: list[facts.ReleaseNeeds] = []
 
     @on("dayu.release_needs")
-    def _needed(self, now_ns: int, fact: Any) -> None:
+    def _needed(self, now_ns: int, fact: facts.ReleaseNeeds) -> None:
         self._needs.append(fact)
 
     @on("dayu.process_stopped")
-    def _stopped(self, now_ns: int, fact: Any) -> None:
+    def _stopped(self, now_ns: int, fact: facts.ProcessStopped) -> None:
         installed, module = self._installed, _module(fact.role)
         if fact.machine in installed.away:
             return
@@ -339,11 +347,11 @@ class RolloutsLeaveOneVersion(Invariant):
         self._begun: dict[int, dict[str, str]] = {}
 
     @on("dayu.rollout_begun")
-    def _new(self, now_ns: int, fact: Any) -> None:
+    def _new(self, now_ns: int, fact: facts.RolloutBegun) -> None:
         self._begun[fact.rollout] = dict(one.split() for one in fact.versions.split(", ") if one)
 
     @on("dayu.rollout_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: facts.RolloutEnded) -> None:
         versions = self._begun.get(fact.rollout, {})
         if fact.outcome == "stopped":
             return
@@ -385,23 +393,23 @@ class RolloutsEnd(Invariant):
         self._spreads_package = False
 
     @on("dayu.batch_ordered")
-    def _next(self, now_ns: int, fact: Any) -> None:
+    def _next(self, now_ns: int, fact: facts.BatchOrdered) -> None:
         self._waits, self._stepped_ns = None, now_ns
         self._spreads_package = fact.role.endswith(".package")
         for machine in fact.machines.split():
             self._ordered[machine, fact.role] = (now_ns, fact.version)
 
     @on("runtime.role_status")
-    def _status(self, now_ns: int, fact: Any) -> None:
+    def _status(self, now_ns: int, fact: runtime_status_facts.RoleStatus) -> None:
         if fact.role == "dayu.source":
             self._has_packages = fact.placed in self._core
 
     @on("dayu.batch_waits")
-    def _waiting(self, now_ns: int, fact: Any) -> None:
+    def _waiting(self, now_ns: int, fact: facts.BatchWaits) -> None:
         self._waits = fact
 
     @on("run.unfinished")
-    def _open(self, now_ns: int, fact: Any) -> None:
+    def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
         since_ns = max(fact.start_ns, self._from_ns, self._stepped_ns)
         if fact.ends_as != "dayu.rollout_ended" or now_ns - since_ns < self._bound_ns or self._recoverable.why_not():
             return

@@ -6,11 +6,14 @@ The bounds use the data-sheet figures of each part and the times at which reques
 from __future__ import annotations
 
 from collections import defaultdict, deque
-from typing import Any
+from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.kernel import SECOND
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts
 
 #: Finished requests of a disk or link that are remembered.
 _HISTORY = 32
@@ -18,6 +21,22 @@ _HISTORY = 32
 _ROUNDING_NS = 2
 #: Requests that share a disk with bulk transfers are charged to them at the rates of the instant at which they start.
 _FLUID_TOLERANCE = 0.15
+
+
+class _ReadWithoutDisk(Protocol):
+    """``pangu.read_without_disk``."""
+
+    size_bytes: int
+
+
+class _Operation(Protocol):
+    """``pangu.operation``."""
+
+    client: str
+    op: str
+    path: str
+    size_bytes: int
+    ok: bool
 
 
 class _Work:
@@ -60,7 +79,7 @@ class DisksKeepTheirLimits(Invariant):
         self._ends: set[tuple[str, int, int]] = set()
 
     @on("hardware.disk_accessed")
-    def _accessed(self, now_ns: int, access: Any) -> None:
+    def _accessed(self, now_ns: int, access: facts.DiskAccessed) -> None:
         self.evaluated += 1
         busy_ns = access.size_bytes / access.bytes_per_s * SECOND
         if (access.channel, access.chunk, access.offset_bytes) not in self._ends:
@@ -77,7 +96,7 @@ class DisksKeepTheirLimits(Invariant):
             self.broken(now_ns, f"{access.channel} completed {excess}")
 
     @on("hardware.machine_crashed", "hardware.disk_failed")
-    def _stopped(self, _: int, fact: Any) -> None:
+    def _stopped(self, _: int, fact: facts.MachineCrashed | facts.DiskFailed) -> None:
         # A small transfer is published when its turn comes, so the last one may have been cut off.
         for channel in [name for name in self._work if name.startswith(f"{fact.machine}/")]:
             del self._work[channel]
@@ -97,16 +116,16 @@ class ReadsAreCovered(Invariant):
         self._available_bytes = 0
 
     @on("hardware.disk_accessed")
-    def _accessed(self, _: int, access: Any) -> None:
+    def _accessed(self, _: int, access: facts.DiskAccessed) -> None:
         if access.is_read:
             self._available_bytes += access.size_bytes
 
     @on("pangu.read_without_disk")
-    def _cached(self, _: int, hit: Any) -> None:
+    def _cached(self, _: int, hit: _ReadWithoutDisk) -> None:
         self._available_bytes += hit.size_bytes
 
     @on("pangu.operation")
-    def _delivered(self, now_ns: int, operation: Any) -> None:
+    def _delivered(self, now_ns: int, operation: _Operation) -> None:
         if operation.op == "read" and operation.ok:
             self.evaluated += 1
             self._available_bytes -= operation.size_bytes
@@ -129,7 +148,7 @@ class LinksKeepTheirCapacity(Invariant):
         self._work: defaultdict[str, _Work] = defaultdict(_Work)
 
     @on("hardware.link_crossed")
-    def _crossed(self, now_ns: int, transfer: Any) -> None:
+    def _crossed(self, now_ns: int, transfer: facts.LinkCrossed) -> None:
         self.evaluated += 1
         excess = self._work[transfer.link].add(
             transfer.start_ns, now_ns, transfer.size_bytes / transfer.bytes_per_s * SECOND

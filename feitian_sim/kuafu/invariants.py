@@ -13,11 +13,44 @@ credit, commands that wait at a leader and jobs that wait for a disk or a core h
 from __future__ import annotations
 
 from collections import deque
-from typing import Any
+from typing import TYPE_CHECKING, Protocol
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.kuafu import facts
+
+
+class _RpcEnded(Protocol):
+    """``kuafu.rpc_ended``."""
+
+    load: str
+    number: int
+    error: str
+    answered: int
+    late_ns: int
+
+
+class _RpcBegun(Protocol):
+    """``kuafu.rpc_begun``."""
+
+    load: str
+    number: int
+    until_ns: int
+
+
+class _InboxFilled(Protocol):
+    """``kuafu.inbox_filled``."""
+
+    server: str
+    size_bytes: int
+    held_bytes: int
+    most_bytes: int
 
 
 class AtMostOnce(Invariant):
@@ -34,7 +67,7 @@ class AtMostOnce(Invariant):
         self._ran: dict[tuple[str, int], str] = {}
 
     @on("kuafu.rpc_run")
-    def _served(self, now_ns: int, fact: Any) -> None:
+    def _served(self, now_ns: int, fact: protocols.RpcRun) -> None:
         if fact.repeatable:
             return
         self.evaluated += 1
@@ -57,11 +90,11 @@ class RepliesMatch(Invariant):
         self._ran: dict[tuple[str, int], None] = {}
 
     @on("kuafu.rpc_run")
-    def _served(self, now_ns: int, fact: Any) -> None:
+    def _served(self, now_ns: int, fact: protocols.RpcRun) -> None:
         self._ran[fact.load, fact.number] = None
 
     @on("kuafu.rpc_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
         if fact.error:
             return
         self.evaluated += 1
@@ -85,11 +118,11 @@ class EndsByItsDeadline(Invariant):
         self._open: dict[tuple[str, int], int] = {}
 
     @on("kuafu.rpc_begun")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: _RpcBegun) -> None:
         self._open[fact.load, fact.number] = fact.until_ns
 
     @on("kuafu.rpc_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: _RpcEnded) -> None:
         self.evaluated += 1
         if fact.late_ns > 0:
             self.broken(now_ns, f"request {fact.number} of {fact.load} ended {fact.late_ns} ns after its deadline")
@@ -117,7 +150,7 @@ class CreditsAreConserved(Invariant):
         self._books: dict[str, list[int]] = {}
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: Any) -> None:
+    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         if not fact.size_bytes:
             return
         self.evaluated += 1
@@ -130,7 +163,7 @@ class CreditsAreConserved(Invariant):
             self.broken(now_ns, f"{fact.account} has {book[0]} bytes in flight, its window is {fact.window_bytes}")
 
     @on("kuafu.envelope_arrived")
-    def _arrived(self, now_ns: int, fact: Any) -> None:
+    def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
         if fact.sort != "request":
             # Notes and answers return their own credits.
             self._free(fact.account, fact.size_bytes)
@@ -144,7 +177,7 @@ class CreditsAreConserved(Invariant):
             book[1] -= 1
 
     @on("kuafu.account_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.AccountTold) -> None:
         self.evaluated += 1
         known = self._books.get(fact.account, [0])[0]
         if fact.used_bytes != known:
@@ -170,12 +203,12 @@ class NobodyStarves(Invariant):
         self._waiting: dict[str, dict[str, deque[_Waits]]] = {}
 
     @on("kuafu.envelope_made")
-    def _made(self, now_ns: int, fact: Any) -> None:
+    def _made(self, now_ns: int, fact: facts.EnvelopeMade) -> None:
         flows = self._waiting.setdefault(fact.account, {})
         flows.setdefault(fact.flow, deque()).append(_Waits(now_ns, fact))
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: Any) -> None:
+    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         flows = self._waiting.get(fact.account)
         mine = flows.get(fact.flow) if flows is not None else None
         if flows is None or not mine or (mine[0].number, mine[0].sort) != (fact.number, fact.sort):
@@ -202,7 +235,7 @@ class NobodyStarves(Invariant):
         return False
 
     @on("kuafu.account_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.AccountTold) -> None:
         """At the end of the run: no message has waited for long on a connection within the core."""
         liveness = self._config.liveness
         flows = self._waiting.get(fact.account)
@@ -223,7 +256,7 @@ class _Waits:
 
     __slots__ = ("number", "passed", "quantum_bytes", "since_ns", "size_bytes", "sort")
 
-    def __init__(self, now_ns: int, fact: Any) -> None:
+    def __init__(self, now_ns: int, fact: facts.EnvelopeMade) -> None:
         self.since_ns = now_ns
         self.number: int = fact.number
         self.sort: str = fact.sort
@@ -247,12 +280,12 @@ class StreamsKeepTheirOrder(Invariant):
         self._streams: dict[str, deque[tuple[str, int]]] = {}
 
     @on("kuafu.envelope_left")
-    def _left(self, now_ns: int, fact: Any) -> None:
+    def _left(self, now_ns: int, fact: facts.EnvelopeLeft) -> None:
         if fact.stream:
             self._streams.setdefault(fact.stream, deque()).append((fact.sort, fact.number))
 
     @on("kuafu.envelope_arrived")
-    def _arrived(self, now_ns: int, fact: Any) -> None:
+    def _arrived(self, now_ns: int, fact: facts.EnvelopeArrived) -> None:
         if not fact.stream:
             return
         self.evaluated += 1
@@ -275,27 +308,27 @@ class OneFate(Invariant):
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
         self._config = config
-        self._under_way: dict[int, tuple[int, Any]] = {}
+        self._under_way: dict[int, tuple[int, hardware_facts.MessageLeft]] = {}
         self._is_faulty = False
         self._last = 0
 
     @on("hardware.machine_crashed", "faults.started")
-    def _struck(self, now_ns: int, fact: Any) -> None:
+    def _struck(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("hardware.message_left")
-    def _left(self, now_ns: int, fact: Any) -> None:
+    def _left(self, now_ns: int, fact: hardware_facts.MessageLeft) -> None:
         self._under_way[fact.number] = (now_ns, fact)
         self._last = fact.number
 
     @on("hardware.message_arrived")
-    def _arrived(self, now_ns: int, fact: Any) -> None:
+    def _arrived(self, now_ns: int, fact: hardware_facts.MessageArrived) -> None:
         self.evaluated += 1
         if self._under_way.pop(fact.number, None) is None:
             self.broken(now_ns, f"message {fact.number} arrived, and had arrived or been lost before")
 
     @on("hardware.message_lost")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: hardware_facts.MessageLost) -> None:
         self.evaluated += 1
         known = self._under_way.pop(fact.number, None)
         if known is None:
@@ -335,7 +368,7 @@ class QueuesAreBounded(Invariant):
     remedy = "a server must hold requests: give the rpc load more clients, or a smaller kuafu.inbox"
 
     @on("kuafu.inbox_filled")
-    def _filled(self, now_ns: int, fact: Any) -> None:
+    def _filled(self, now_ns: int, fact: _InboxFilled) -> None:
         self.evaluated += 1
         if fact.held_bytes > max(fact.most_bytes, fact.size_bytes):
             self.broken(

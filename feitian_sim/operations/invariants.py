@@ -4,12 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.fuxi.invariants.resources import Name, name_of
+
+if TYPE_CHECKING:
+    from feitian_sim.dayu import facts as dayu_facts
+    from feitian_sim.fuxi import facts as fuxi_facts
+    from feitian_sim.fuxi import trace_facts as fuxi_trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.operations import facts
+    from feitian_sim.pangu import facts as pangu_facts
+    from feitian_sim.pangu import move_facts as pangu_move_facts
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
 
 _CHUNK_SERVER = "pangu.chunkserver"
 _TUBO = "fuxi.tubo"
@@ -53,11 +63,11 @@ class OperationsEnd(Promises):
     # Orders and their steps
 
     @on("operations.ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: facts.Ordered) -> None:
         self._operations[fact.machine] = _Operation(fact.action)
 
     @on("pangu.operation_refused")
-    def _refused(self, now_ns: int, fact: Any) -> None:
+    def _refused(self, now_ns: int, fact: pangu_move_facts.OperationRefused) -> None:
         self._operations.pop(fact.server, None)
 
     def _of(self, machine: str) -> _Operation:
@@ -65,57 +75,57 @@ class OperationsEnd(Promises):
         return self._operations.get(machine) or _Operation("")
 
     @on("pangu.move")
-    def _moved(self, now_ns: int, fact: Any) -> None:
+    def _moved(self, now_ns: int, fact: pangu_move_facts.ReplicaMoved) -> None:
         self._of(fact.source).steps += 1
 
     @on("dayu.installed")
-    def _installed(self, now_ns: int, fact: Any) -> None:
+    def _installed(self, now_ns: int, fact: dayu_facts.Installed) -> None:
         self._of(fact.machine).steps += not fact.error
 
     @on("pangu.drain_blocked")
-    def _blocked(self, now_ns: int, fact: Any) -> None:
+    def _blocked(self, now_ns: int, fact: pangu_move_facts.DrainBlocked) -> None:
         self._of(fact.server).is_blocked = True
 
     @on("pangu.drained")
-    def _drained(self, now_ns: int, fact: Any) -> None:
+    def _drained(self, now_ns: int, fact: pangu_move_facts.ServerDrained) -> None:
         self._of(fact.server).has_no_data = True
 
     @on("fuxi.machine_drained")
-    def _idle(self, now_ns: int, fact: Any) -> None:
+    def _idle(self, now_ns: int, fact: fuxi_facts.MachineDrained) -> None:
         self._of(fact.machine).has_no_work = True
 
     # The machines
 
     @on("hardware.machine_switched_off")
-    def _switched_off(self, now_ns: int, fact: Any) -> None:
+    def _switched_off(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
         self._off[fact.machine] = None
 
     @on("hardware.machine_switched_on")
-    def _switched_on(self, now_ns: int, fact: Any) -> None:
+    def _switched_on(self, now_ns: int, fact: hardware_facts.MachineSwitchedOn) -> None:
         self._off.pop(fact.machine, None)
 
     @on("hardware.disk_use")
-    def _used(self, now_ns: int, fact: Any) -> None:
+    def _used(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         self._full[fact.machine] = fact.used_bytes > _FULL_RATIO * fact.capacity_bytes
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: fuxi_facts.ProcessStarted) -> None:
         self._processes[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: fuxi_facts.ProcessEnded) -> None:
         self._processes.pop(name_of(fact), None)
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._processes = {name: None for name in self._processes if name[0] != fact.machine}
 
     @on("fuxi.machines_status")
-    def _of_fuxi(self, now_ns: int, fact: Any) -> None:
+    def _of_fuxi(self, now_ns: int, fact: fuxi_trace_facts.MachinesStatus) -> None:
         self._drain_ns, self._closed = fact.drain_ns, fact.drained.split()
 
     @on("pangu.drain_status")
-    def _of_pangu(self, now_ns: int, fact: Any) -> None:
+    def _of_pangu(self, now_ns: int, fact: pangu_trace_facts.DrainStatus) -> None:
         self._linger_ns, self._width = fact.linger_ns, fact.width
 
     # Judging
@@ -170,7 +180,7 @@ class OperationsEnd(Promises):
         return len({one.partition("/")[0] for one in staying if not self._full.get(one)}) >= self._width
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: pangu_facts.ChunkTold) -> None:
         for machine in fact.believed.split():
             operation = self._of(machine)
             if operation.action != "add" and operation.has_no_data and machine in fact.holders.split():

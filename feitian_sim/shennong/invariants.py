@@ -7,12 +7,17 @@ samples say is judged by tests, since only the rules know it.
 from __future__ import annotations
 
 from bisect import bisect_right
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.shennong import facts
 
 _NEEDS = ("shennong",)
 #: Rules whose condition is silence itself.
@@ -37,11 +42,11 @@ class SamplesCountOnce(Invariant):
         self._open: dict[tuple[str, int, str, int], None] = {}
 
     @on("shennong.samples_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: facts.SamplesSent) -> None:
         self._open[fact.machine, fact.incarnation, fact.subscriber, fact.number] = None
 
     @on("shennong.samples_counted")
-    def _counted(self, now_ns: int, fact: Any) -> None:
+    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         self.evaluated += 1
         note = (fact.machine, fact.incarnation, fact.subscriber, fact.number)
         if note not in self._open:
@@ -60,7 +65,7 @@ class AlarmsRestOnSamples(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._rules: dict[str, Any] = {}
+        self._rules: dict[str, facts.Watched] = {}
         # When samples of each machine were taken into account.
         self._counted_ns: dict[str, list[int]] = {}
         self._firing: dict[tuple[str, str], None] = {}
@@ -68,16 +73,16 @@ class AlarmsRestOnSamples(Invariant):
         self._excused: dict[str, None] = {}
 
     @on("operations.ordered")
-    def _taken_out(self, now_ns: int, fact: Any) -> None:
+    def _taken_out(self, now_ns: int, fact: protocols.Ordered) -> None:
         if fact.action != "add":
             self._excused[fact.machine] = None
 
     @on("shennong.watched")
-    def _watched(self, now_ns: int, fact: Any) -> None:
+    def _watched(self, now_ns: int, fact: facts.Watched) -> None:
         self._rules[fact.rule] = fact
 
     @on("shennong.samples_counted")
-    def _counted(self, now_ns: int, fact: Any) -> None:
+    def _counted(self, now_ns: int, fact: facts.SamplesCounted) -> None:
         if fact.subscriber.startswith("shennong.monitor"):
             self._counted_ns.setdefault(fact.machine, [0]).append(now_ns)
 
@@ -87,7 +92,7 @@ class AlarmsRestOnSamples(Invariant):
         return times[bisect_right(times, until_ns) - 1]
 
     @on("shennong.alarm_fired")
-    def _fired(self, now_ns: int, fact: Any) -> None:
+    def _fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
         self.evaluated += 1
         alarm = (fact.rule, fact.subject)
         if alarm in self._firing:
@@ -108,7 +113,7 @@ class AlarmsRestOnSamples(Invariant):
             self.broken(now_ns, f"{text}, which a sample has ended at {heard_ns} ns")
 
     @on("shennong.alarm_resolved")
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self.evaluated += 1
         if self._firing.pop((fact.rule, fact.subject), self) is self:
             self.broken(now_ns, f"{fact.rule} is resolved for {fact.subject}, and has not fired")
@@ -133,15 +138,15 @@ class SubscriptionsOutliveTheMaster(Invariant):
         self._inherited: dict[int, tuple[str, ...]] = {}
 
     @on("shennong.subscribed")
-    def _subscribed(self, now_ns: int, fact: Any) -> None:
+    def _subscribed(self, now_ns: int, fact: facts.Subscribed) -> None:
         self._kept[fact.name] = None
 
     @on("shennong.master_serving")
-    def _serving(self, now_ns: int, fact: Any) -> None:
+    def _serving(self, now_ns: int, fact: facts.MasterServing) -> None:
         self._inherited[fact.epoch] = tuple(self._kept)
 
     @on("shennong.followed")
-    def _followed(self, now_ns: int, fact: Any) -> None:
+    def _followed(self, now_ns: int, fact: facts.Followed) -> None:
         self.evaluated += 1
         names = fact.subscriptions.split(",") if fact.subscriptions else []
         if len(dict.fromkeys(names)) < len(names):
@@ -168,35 +173,35 @@ class SilenceIsNoticed(Invariant):
         self._from_ns = config.liveness.after
         self._bound_ns = config.converge
         self._down: dict[str, int] = {}
-        self._silences: dict[str, Any] = {}
+        self._silences: dict[str, facts.Watched] = {}
         # Machines that the operator has taken out of service: they are not watched.
         self._out: dict[str, bool] = {}
         self._firing: dict[tuple[str, str], int] = {}
 
     @on("shennong.watched")
-    def _watched(self, now_ns: int, fact: Any) -> None:
+    def _watched(self, now_ns: int, fact: facts.Watched) -> None:
         if fact.rule_kind in _OF_SILENCE and fact.figure.startswith("machine."):
             self._silences[fact.rule] = fact
 
     @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: Any) -> None:
+    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
         self._out[fact.machine] = fact.action != "add"
 
     @on("hardware.machine_crashed")
-    def _fell(self, now_ns: int, fact: Any) -> None:
+    def _fell(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._down[fact.machine] = now_ns
 
     @on("hardware.machine_restarted", "hardware.machine_switched_off")
-    def _came(self, now_ns: int, fact: Any) -> None:
+    def _came(self, now_ns: int, fact: hardware_facts.MachineRestarted | hardware_facts.MachineSwitchedOff) -> None:
         self._down.pop(fact.machine, None)
 
     @on("shennong.alarm_fired")
-    def _fired(self, now_ns: int, fact: Any) -> None:
+    def _fired(self, now_ns: int, fact: facts.AlarmFired) -> None:
         if fact.rule in self._silences:
             self._firing[fact.rule, fact.subject] = now_ns
 
     @on("shennong.alarm_resolved")
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: facts.AlarmResolved) -> None:
         self._firing.pop((fact.rule, fact.subject), None)
 
     def settled(self, now_ns: int) -> bool:
@@ -233,10 +238,12 @@ class DashboardsAreFresh(AnsweredAgain):
     claim = "with a healthy core, each question for a figure or for alarms is answered, and figures have new samples"
     service = "shennong"
 
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
         begun_ns, asked = self._open.get((fact.client, fact.number), (0, None))
         super()._returned(now_ns, fact)
-        if begun_ns < self._from_ns or asked.op != "figure" or fact.outcome != "ok" or self._recoverable.why_not():
+        if asked is None or begun_ns < self._from_ns:
+            return
+        if asked.op != "figure" or fact.outcome != "ok" or self._recoverable.why_not():
             return
         if not fact.result or now_ns - int(fact.result) > self._bound_ns:
             since = f"since {int(fact.result) / 1e9:.1f} s" if fact.result else "at all"

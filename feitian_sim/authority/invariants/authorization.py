@@ -6,9 +6,15 @@ Each single verdict is compared with a reference model in :mod:`.capabilities`.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.authority import facts
+    from feitian_sim.kuafu import facts as kuafu_facts
+    from feitian_sim.nuwa import facts as nuwa_facts
+    from feitian_sim.workloads import facts as load_facts
 
 #: Nuwa's file with the keys of the authority.
 _KEPT_AT = "/zhongkui/state"
@@ -29,7 +35,7 @@ class NothingWithoutRight(Invariant):
     claim = "no operation is carried out without a valid capability for it"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: Any) -> None:
+    def _tried(self, now_ns: int, fact: load_facts.AttackAttempt) -> None:
         if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
@@ -47,7 +53,7 @@ class NarrowedOnly(Invariant):
     remedy = "let the attack load make the attempt `widened`"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: Any) -> None:
+    def _tried(self, now_ns: int, fact: load_facts.AttackAttempt) -> None:
         if fact.attempt != "widened":
             return
         self.evaluated += 1
@@ -69,12 +75,12 @@ class EverybodyIsVerified(Invariant):
         self._allowed: dict[tuple[str, str], int] = {}
 
     @on("zhongkui.allowed")
-    def _allow(self, now_ns: int, fact: Any) -> None:
+    def _allow(self, now_ns: int, fact: facts.Allowed) -> None:
         key = (fact.machine, fact.subject)
         self._allowed[key] = self._allowed.get(key, 0) + 1
 
     @on("kuafu.request_admitted")
-    def _admitted(self, now_ns: int, fact: Any) -> None:
+    def _admitted(self, now_ns: int, fact: kuafu_facts.RequestAdmitted) -> None:
         self.evaluated += 1
         key = (fact.machine, fact.subject)
         left = self._allowed[key] = self._allowed.get(key, 0) - fact.checks
@@ -100,21 +106,21 @@ class EachVerdictIsRecorded(Invariant):
         self._records = 0
 
     @on("kuafu.request_came")
-    def _came(self, now_ns: int, fact: Any) -> None:
+    def _came(self, now_ns: int, fact: kuafu_facts.RequestCame) -> None:
         self._allows = self._denials = 0
 
     @on("zhongkui.allowed")
-    def _allowed(self, now_ns: int, fact: Any) -> None:
+    def _allowed(self, now_ns: int, fact: facts.Allowed) -> None:
         self._allows += 1
         self._records += 1
 
     @on("zhongkui.denied")
-    def _denied(self, now_ns: int, fact: Any) -> None:
+    def _denied(self, now_ns: int, fact: facts.Denied) -> None:
         self._denials += 1
         self._records += fact.permission != "login"
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: Any) -> None:
+    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         self.evaluated += 1
         # One that is refused may have passed the first of two checks.
         right = self._denials == 1 if fact.refused else (self._allows, self._denials) == (fact.checks, 0)
@@ -126,7 +132,7 @@ class EachVerdictIsRecorded(Invariant):
             self.broken(now_ns, f"{text} {self._allows} allows and {self._denials} denials")
 
     @on("zhongkui.totals")
-    def _counted(self, now_ns: int, fact: Any) -> None:
+    def _counted(self, now_ns: int, fact: facts.Totals) -> None:
         self.evaluated += 1
         if fact.checked != self._records:
             self.broken(now_ns, f"{fact.checked} checks were made, {self._records} are recorded")
@@ -166,11 +172,11 @@ class KeysChangeForNobody(Invariant):
         self._heard: dict[str, int] = {}
 
     @on("zhongkui.key_founded")
-    def _founded(self, now_ns: int, fact: Any) -> None:
+    def _founded(self, now_ns: int, fact: facts.KeyFounded) -> None:
         self._keys[fact.key] = Key(kept=True)
 
     @on("zhongkui.key_proposed")
-    def _proposed(self, now_ns: int, fact: Any) -> None:
+    def _proposed(self, now_ns: int, fact: facts.KeyProposed) -> None:
         key = self._keys.setdefault(fact.key, Key())
         key.version = max(key.version, fact.version)
         before = self._keys[fact.before]
@@ -179,14 +185,14 @@ class KeysChangeForNobody(Invariant):
         before.successor = key, now_ns + fact.overlap_ns
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: nuwa_facts.CommandApplied) -> None:
         if fact.path != _KEPT_AT or fact.error or fact.op != "put":
             return
         for name, key in self._keys.items():
             key.kept = key.kept or name.encode().hex() in fact.value
 
     @on("zhongkui.issued")
-    def _signed(self, now_ns: int, fact: Any) -> None:
+    def _signed(self, now_ns: int, fact: facts.Issued) -> None:
         self.evaluated += 1
         self._issued[fact.serial] = fact.key
         key = self._keys.get(fact.key)
@@ -200,11 +206,11 @@ class KeysChangeForNobody(Invariant):
             )
 
     @on("zhongkui.news_heard")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.NewsHeard) -> None:
         self._heard[fact.machine] = max(self._heard.get(fact.machine, 0), fact.version)
 
     @on("zhongkui.looked_at")
-    def _looked_at(self, now_ns: int, fact: Any) -> None:
+    def _looked_at(self, now_ns: int, fact: facts.CapabilityLookedAt) -> None:
         key = self._keys.get(fact.key)
         # A forged capability may name any key. The keys of real ones are known, from the start and since they were
         # issued.

@@ -15,9 +15,13 @@ import re
 from dataclasses import dataclass
 from functools import lru_cache
 from itertools import pairwise
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.authority import facts
+    from feitian_sim.kuafu import facts as kuafu_facts
 
 #: The only resource that needs no capability.
 _RENEWAL = "zhongkui://cell/renewal"
@@ -82,11 +86,11 @@ class RightsModel:
         self.heard: dict[str, int] = {}
         # Facts ``zhongkui.change`` by what they name: all that were proposed, and those that are certainly in force.
         self._proposed: dict[str, None] = {}
-        self._kept: dict[str, list[Any]] = {}
+        self._kept: dict[str, list[facts.ChangeProposed]] = {}
         self._chains: dict[str, tuple[list[Link], str]] = {}
         self._scopes: dict[tuple[str, str], str] = {}
 
-    def changed(self, fact: Any) -> None:
+    def changed(self, fact: facts.ChangeProposed) -> None:
         """A revocation or a change of keys was proposed or kept."""
         name = fact.subject or fact.serial or fact.key
         self._proposed[name] = None
@@ -98,7 +102,7 @@ class RightsModel:
         links = self.chain(capability)[0] if capability else ()
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
-    def objection(self, fact: Any) -> str:
+    def objection(self, fact: kuafu_facts.RequestJudged) -> str:
         """The reason why the message of a fact ``kuafu.request_judged`` must be refused; empty if there is none."""
         if fact.needs == f" {_RENEWAL}":
             return ""
@@ -141,7 +145,7 @@ class RightsModel:
             return f"{last.serial} begins at {last.not_before_ns} ns, and the tolerance is {skew_ns} ns"
         return ""
 
-    def _withdrawn(self, links: list[Link], fact: Any) -> str:
+    def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
         """Whether the machine has heard of a revocation of a link, or of the end of the key."""
         kept, heard = self._kept, self.heard.get(fact.machine, 0)
         for link in links:
@@ -177,7 +181,7 @@ def _outside(link: Link, needs: str) -> str:
     return ""
 
 
-def _request(now_ns: int, fact: Any) -> str:
+def _request(now_ns: int, fact: kuafu_facts.RequestJudged) -> str:
     needs = fact.needs.replace("\n", " and ")
     return f"{fact.subject} asked {fact.machine}, whose clock is wrong by {fact.clock_ns - now_ns} ns, to {needs}"
 
@@ -198,29 +202,29 @@ class PermissionsAreJustified(Invariant):
         self._held: dict[str, list[str]] = {}
 
     @on("zhongkui.rules")
-    def _rules(self, now_ns: int, fact: Any) -> None:
+    def _rules(self, now_ns: int, fact: facts.RulesSet) -> None:
         self.model.rules = fact
 
     @on("zhongkui.key_founded", "zhongkui.key_proposed")
-    def _key(self, now_ns: int, fact: Any) -> None:
+    def _key(self, now_ns: int, fact: facts.KeyFounded | facts.KeyProposed) -> None:
         self.model.keys[fact.key] = None
 
     @on("zhongkui.signed")
-    def _signed(self, now_ns: int, fact: Any) -> None:
+    def _signed(self, now_ns: int, fact: facts.CapabilitySigned) -> None:
         self.model.signers[fact.capability] = fact.signer
         if "\n" not in fact.capability:
             self._held.setdefault(json.loads(fact.capability)["subject"], []).append(fact.capability)
 
     @on("zhongkui.change")
-    def _changed(self, now_ns: int, fact: Any) -> None:
+    def _changed(self, now_ns: int, fact: facts.ChangeProposed) -> None:
         self.model.changed(fact)
 
     @on("zhongkui.news_heard")
-    def _heard(self, now_ns: int, fact: Any) -> None:
+    def _heard(self, now_ns: int, fact: facts.NewsHeard) -> None:
         self.model.heard[fact.machine] = max(fact.version, self.model.heard.get(fact.machine, 0))
 
     @on("zhongkui.issued")
-    def _renewed(self, now_ns: int, fact: Any) -> None:
+    def _renewed(self, now_ns: int, fact: facts.Issued) -> None:
         """A renewal gives the rights of the subject's first capability, for one lifetime."""
         held = self._held.get(fact.subject)
         if not held:
@@ -232,7 +236,7 @@ class PermissionsAreJustified(Invariant):
             self.broken(now_ns, f"a renewal gave {fact.subject} more than one lifetime: until {new.expires_ns} ns")
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: Any) -> None:
+    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         if fact.refused:
             return
         self.evaluated += 1
@@ -254,7 +258,7 @@ class RefusalsAreJustified(Invariant):
         self._model = permissions.model
 
     @on("kuafu.request_judged")
-    def _judged(self, now_ns: int, fact: Any) -> None:
+    def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         if not fact.refused or fact.refused in _JUDGED_ELSEWHERE:
             return
         self.evaluated += 1

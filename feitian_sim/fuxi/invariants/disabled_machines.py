@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from feitian_sim.checking.invariant import on
 from feitian_sim.checking.promises import Core, Open, Promises
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
 
 
 class DisabledMachinesReturn(Promises):
@@ -24,11 +27,11 @@ class DisabledMachinesReturn(Promises):
         self._returns: dict[str, int] = {}
 
     @on("fuxi.machines_status")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: trace_facts.MachinesStatus) -> None:
         self._status = fact
 
     @on("fuxi.machine_enabled")
-    def _enabled(self, now_ns: int, fact: Any) -> None:
+    def _enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         self._returns[fact.machine] = self._returns.get(fact.machine, 0) + 1
 
     def open(self, now_ns: int) -> Iterator[Open]:

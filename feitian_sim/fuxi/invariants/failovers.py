@@ -2,10 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.resources import Name, name_of
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.fuxi.job import facts as job_facts
+    from feitian_sim.fuxi.loads import facts as loads_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 
 class HealthyOnesGoOn(Invariant):
@@ -39,41 +46,41 @@ class HealthyOnesGoOn(Invariant):
     # Reasons
 
     @on("fuxi.job_ended", "fuxi.job_stop_asked")
-    def _job_over(self, now_ns: int, fact: Any) -> None:
+    def _job_over(self, now_ns: int, fact: job_facts.JobEnded | loads_facts.JobStopAsked) -> None:
         self._over[fact.job] = None
 
     @on("fuxi.app_ended")
-    def _app_over(self, now_ns: int, fact: Any) -> None:
+    def _app_over(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._over[fact.app] = None
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Any) -> None:
+    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.is_stream:
             self._streams[fact.app, fact.number + 1] = None
 
     @on("fuxi.tubo_heard")
-    def _heard(self, now_ns: int, fact: Any) -> None:
+    def _heard(self, now_ns: int, fact: trace_facts.TuboHeard) -> None:
         self._known[fact.machine] = max(fact.epoch, self._known.get(fact.machine, 0))
 
     @on("fuxi.machine_given_up")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: trace_facts.MachineGivenUp) -> None:
         self._given_up[fact.machine] = now_ns
         if self._known.get(fact.machine, 0) <= fact.epoch:
             self._known.pop(fact.machine, None)
 
     @on("operations.ordered")
-    def _operated(self, now_ns: int, fact: Any) -> None:
+    def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
         """Masters are moved away from a machine that is drained, also if it is returned before the drain has begun."""
         if fact.action != "add":
             self._drained[fact.machine] = None
 
     @on("fuxi.machine_enabled")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         if fact.why == "drained":
             self._drained.pop(fact.machine, None)
 
     @on("fuxi.granted")
-    def _granted(self, now_ns: int, fact: Any) -> None:
+    def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if fact.count < 0:
             key = (fact.app, fact.unit, fact.machine)
             self._taken_back[key] = self._taken_back.get(key, 0) - fact.count
@@ -81,11 +88,11 @@ class HealthyOnesGoOn(Invariant):
     # Work
 
     @on("fuxi.work_begun")
-    def _work(self, now_ns: int, fact: Any) -> None:
+    def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
         self._busy[name_of(fact)] = fact.piece
 
     @on("fuxi.work_done")
-    def _work_done(self, now_ns: int, fact: Any) -> None:
+    def _work_done(self, now_ns: int, fact: trace_facts.WorkDone) -> None:
         self._busy.pop(name_of(fact), None)
         if fact.ok:
             name = name_of(fact)
@@ -96,14 +103,14 @@ class HealthyOnesGoOn(Invariant):
     # Processes
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         # A process may still start after its machine was declared dead, if it was allowed before.
         self._started_ns[name_of(fact)] = now_ns if fact.machine in self._known else -1
         if fact.unit == 0:
             self._alive.setdefault(fact.app, {})[name_of(fact)] = None
 
     @on("fuxi.master_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
         """A further master of an application: the FuxiMaster that orders it must know of no living one."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
@@ -111,7 +118,7 @@ class HealthyOnesGoOn(Invariant):
                 self._doubled[name] = f"attempt {fact.attempt} was ordered on {fact.machine}"
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         name = name_of(fact)
         piece = self._busy.pop(name, "")
         doubled = self._doubled.pop(name, "")
@@ -131,13 +138,13 @@ class HealthyOnesGoOn(Invariant):
         if fact.why == "stopped" and piece and not self._may_stop(fact, piece):
             self.broken(now_ns, f"{text} was stopped at instance {piece}, which no other worker has run or runs")
 
-    def _taken(self, fact: Any) -> bool:
+    def _taken(self, fact: facts.ProcessEnded) -> bool:
         key = (fact.app, fact.unit, fact.machine)
         left = self._taken_back.get(key, 0)
         self._taken_back[key] = left - 1
         return left > 0
 
-    def _may_stop(self, fact: Any, piece: str) -> bool:
+    def _may_stop(self, fact: facts.ProcessEnded, piece: str) -> bool:
         instance = piece.rpartition("/")[0]
         if (fact.app, instance) in self._done or name_of(fact) in self._raced or (fact.app, fact.unit) in self._streams:
             return True
@@ -146,7 +153,7 @@ class HealthyOnesGoOn(Invariant):
         return any(name[1] == fact.app and other.rpartition("/")[0] == instance for name, other in self._busy.items())
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         for name in [one for one in self._started_ns if one[0] == fact.machine]:
             del self._started_ns[name]
             self._busy.pop(name, None)

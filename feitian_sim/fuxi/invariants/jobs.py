@@ -3,11 +3,16 @@
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.fuxi.job import facts as job_facts
+    from feitian_sim.fuxi.loads import facts as loads_facts
 
 _REMEDY = "add a load of kind fuxi-jobs whose jobs end within the run"
 
@@ -61,7 +66,7 @@ class CommittedOnce(Invariant):
         self.jobs: dict[str, JobSeen] = {}
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Any) -> None:
+    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, JobSeen())
         if fact.life > job.life:
             job.life = fact.life
@@ -71,14 +76,14 @@ class CommittedOnce(Invariant):
         job.after[fact.number] = tuple(map(int, fact.after.split(","))) if fact.after else ()
 
     @on("fuxi.instance_restored")
-    def _restored(self, now_ns: int, fact: Any) -> None:
+    def _restored(self, now_ns: int, fact: job_facts.InstanceRestored) -> None:
         job = self.jobs[fact.app]
         if fact.life == job.life:
             job.missing.pop((fact.task, fact.instance), None)
             job.committed.setdefault(fact.task, {})[fact.instance] = None
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         self.evaluated += 1
         job = self.jobs[fact.app]
         task = job.numbers[fact.task]
@@ -94,7 +99,7 @@ class CommittedOnce(Invariant):
         job.committed.setdefault(task, {})[fact.instance] = None
 
     @on("fuxi.output_lost")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: job_facts.OutputLost) -> None:
         job = self.jobs[fact.app]
         if fact.life == job.life:
             task = job.numbers[fact.task]
@@ -102,7 +107,7 @@ class CommittedOnce(Invariant):
             job.missing.pop((task, fact.instance), None)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         job = self.jobs.get(fact.job)
         if not fact.ok or job is None or fact.attempt < job.life:
@@ -127,7 +132,7 @@ class InputsFirst(Invariant):
         self._seen = seen
 
     @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
         job = self._seen.jobs[fact.app]
         if fact.life < job.life or not job.after[fact.task]:
             return
@@ -156,7 +161,7 @@ class DoneStaysDone(Invariant):
         self._ended: dict[str, None] = {}
 
     @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
         self.evaluated += 1
         job = self._seen.jobs[fact.app]
         text = f"instance {fact.instance} of {fact.app}, task {fact.task}, attempt {fact.attempt}"
@@ -168,14 +173,14 @@ class DoneStaysDone(Invariant):
         self._given[key] = (fact.machine, fact.worker)
 
     @on("fuxi.work_begun")
-    def _work(self, now_ns: int, fact: Any) -> None:
+    def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
         self.evaluated += 1
         if (fact.app, fact.piece) in self._begun:
             self.broken(now_ns, f"{fact.piece} of {fact.app} was begun twice, now on {fact.machine}")
         self._begun[fact.app, fact.piece] = None
 
     @on("fuxi.job_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: job_facts.JobStarted) -> None:
         job = self._seen.jobs.get(fact.job)
         if job is None or fact.attempt != job.life or fact.attempt == 1 or fact.job in self._ended:
             return
@@ -184,7 +189,7 @@ class DoneStaysDone(Invariant):
             self.broken(now_ns, f"life {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
 
     @on("fuxi.app_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._ended[fact.app] = None
         self._given = {key: worker for key, worker in self._given.items() if key[0] != fact.app}
         self._begun = {key: None for key in self._begun if key[0] != fact.app}
@@ -209,11 +214,11 @@ class BadMachinesAreAvoided(Invariant):
         self._avoids: dict[tuple[str, int], dict[str, None]] = {}
 
     @on("fuxi.machine_avoided")
-    def _bad(self, now_ns: int, fact: Any) -> None:
+    def _bad(self, now_ns: int, fact: job_facts.MachineAvoided) -> None:
         self._avoids.setdefault((fact.app, fact.life), {})[fact.machine] = None
 
     @on("fuxi.instance_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: job_facts.InstanceOrdered) -> None:
         avoided = self._avoids.get((fact.app, fact.life))
         if avoided:
             self.evaluated += 1
@@ -237,12 +242,12 @@ class OnlyFailuresCount(Invariant):
         self._failed: Counter[str] = Counter()
 
     @on("fuxi.instance_ended")
-    def _attempt(self, now_ns: int, fact: Any) -> None:
+    def _attempt(self, now_ns: int, fact: job_facts.InstanceEnded) -> None:
         if not fact.ok and fact.why not in _NO_FAILURES:
             self._failed[fact.job] += 1
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         self.evaluated += 1
         if fact.failed > self._failed[fact.job]:
             self.broken(now_ns, f"{fact.job} counts {fact.failed} failed attempts, and had {self._failed[fact.job]}")
@@ -265,7 +270,7 @@ class JobsEnd(Invariant):
         self._due_ns = config.liveness.after + config.converge
 
     @on("fuxi.load_account")
-    def _account(self, now_ns: int, fact: Any) -> None:
+    def _account(self, now_ns: int, fact: loads_facts.LoadAccount) -> None:
         if now_ns < self._due_ns or self._recoverable.why_not():
             return
         self.evaluated += 1

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 #: Fuxi with Pangu, from which packages come; and Fuxi with packages that are certainly used.
 _FILES, _DECLARED = "fuxi-files", "fuxi-packages"
@@ -34,12 +38,12 @@ class WholeBeforeUse(Invariant):
         return any(piece in self._pieces.get((disk, package), ()) for disk in self._disks.get(machine, ()))
 
     @on("fuxi.piece_stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: trace_facts.PieceStored) -> None:
         self._disks.setdefault(fact.machine, {})[fact.disk] = None
         self._pieces.setdefault((fact.disk, fact.package), {})[fact.piece] = None
 
     @on("fuxi.package_unpacked")
-    def _ready(self, now_ns: int, fact: Any) -> None:
+    def _ready(self, now_ns: int, fact: trace_facts.PackageUnpacked) -> None:
         self._unpacked[fact.disk, fact.package] = None
         there = len(self._pieces.get((fact.disk, fact.package), ()))
         self.evaluated += 1
@@ -48,18 +52,18 @@ class WholeBeforeUse(Invariant):
             self.broken(now_ns, text)
 
     @on("fuxi.package_used")
-    def _used(self, now_ns: int, fact: Any) -> None:
+    def _used(self, now_ns: int, fact: trace_facts.PackageUsed) -> None:
         self.evaluated += 1
         if not any((disk, fact.package) in self._unpacked for disk in self._disks.get(fact.machine, ())):
             text = f"{fact.app}/{fact.unit}#{fact.worker} was started on {fact.machine}, where {fact.package} is not"
             self.broken(now_ns, text)
 
     @on("hardware.disk_failed")
-    def _failed(self, now_ns: int, fact: Any) -> None:
+    def _failed(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._lost(fact.disk)
 
     @on("hardware.disk_damaged")
-    def _damaged(self, now_ns: int, fact: Any) -> None:
+    def _damaged(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage == "wiped":
             self._lost(fact.disk)
 
@@ -83,7 +87,7 @@ class OnlyWhatOneHas(Invariant):
         self._kept = kept
 
     @on("fuxi.piece_handed_on")
-    def _handed_on(self, now_ns: int, fact: Any) -> None:
+    def _handed_on(self, now_ns: int, fact: trace_facts.PieceHandedOn) -> None:
         self.evaluated += 1
         if not self._kept.has(fact.machine, fact.package, fact.piece):
             self.broken(now_ns, f"{fact.machine} sent piece {fact.piece} of {fact.package}, which is not on its disks")

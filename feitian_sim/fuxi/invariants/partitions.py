@@ -7,9 +7,12 @@ it has dropped it, or until its lease has expired by its own clock: a paused pro
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi.service import facts as service_facts
 
 _SERVICES = ("fuxi-service",)
 #: Keys are hexadecimal. An empty ``high`` is the end of all keys; this is behind all of them.
@@ -43,11 +46,11 @@ class OneOwner(Invariant):
         self._until: dict[tuple[str, int], int] = {}
 
     @on("fuxi.service_lease")
-    def _leased(self, now_ns: int, fact: Any) -> None:
+    def _leased(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
         self._until[fact.app, fact.worker] = fact.until_ns
 
     @on("fuxi.partition_loaded")
-    def _loaded(self, now_ns: int, fact: Any) -> None:
+    def _loaded(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
         self.evaluated += 1
         owned = self._owned.setdefault(fact.app, {})
         until_ns = self._until.get((fact.app, fact.worker), 0)
@@ -64,11 +67,11 @@ class OneOwner(Invariant):
         owned[fact.partition, fact.token] = _Owned(fact.partition, fact.low, high, fact.worker, fact.machine, fact.token)
 
     @on("fuxi.partition_unloaded")
-    def _unloaded(self, now_ns: int, fact: Any) -> None:
+    def _unloaded(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
         self._owned.get(fact.app, {}).pop((fact.partition, fact.token), None)
 
     @on("fuxi.request_served")
-    def _served(self, now_ns: int, fact: Any) -> None:
+    def _served(self, now_ns: int, fact: service_facts.RequestServed) -> None:
         self.evaluated += 1
         owned = self._owned.get(fact.app, {}).get((fact.partition, fact.token))
         if owned is None or owned.worker != fact.worker:
@@ -93,7 +96,7 @@ class KeySpaceIsCovered(Invariant):
         self._given: dict[tuple[str, int], tuple[int, int]] = {}
 
     @on("fuxi.table_written")
-    def _table(self, now_ns: int, fact: Any) -> None:
+    def _table(self, now_ns: int, fact: service_facts.TableWritten) -> None:
         self.evaluated += 1
         what = f"table {fact.number} of {fact.app} by master {fact.attempt}"
         before = self._written.get(fact.app, (0, -1))
@@ -131,7 +134,7 @@ class WritesAreRead(Invariant):
         self._writes: dict[str, dict[str, int]] = {}
 
     @on("fuxi.key_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: service_facts.KeyWritten) -> None:
         self.evaluated += 1
         writes = self._writes.setdefault(fact.app, {})
         before = writes.get(fact.key, 0)
@@ -143,7 +146,7 @@ class WritesAreRead(Invariant):
         writes[fact.key] = fact.count
 
     @on("fuxi.keys_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: service_facts.KeysRead) -> None:
         self.evaluated += 1
         counts = dict(one.split(":") for one in fact.counts.split(",") if one)
         for key, count in self._writes.get(fact.app, {}).items():

@@ -4,10 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.resources import vector_of
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import trace_facts
 
 Amounts = tuple[int, ...]
 
@@ -58,26 +61,26 @@ class BorrowedIsGivenBack(Invariant):
         self._left_before: dict[tuple[str, int, str], None] = {}
 
     @on("fuxi.adjusted")
-    def _adjusted(self, now_ns: int, fact: Any) -> None:
+    def _adjusted(self, now_ns: int, fact: trace_facts.Adjusted) -> None:
         self._left_before = self._left if fact.epoch == self._epoch else {}
         self._left = {}
         self._epoch, self._preempts = fact.epoch, fact.preempts
         self._groups, self._coming, self._held = {}, {}, {}
 
     @on("fuxi.group_stands")
-    def _stands(self, now_ns: int, fact: Any) -> None:
+    def _stands(self, now_ns: int, fact: trace_facts.GroupStands) -> None:
         self._groups[fact.group] = _Group(vector_of(fact.stays), vector_of(fact.claimed), vector_of(fact.minimum))
 
     @on("fuxi.machine_free")
-    def _is_free(self, now_ns: int, fact: Any) -> None:
+    def _is_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
         self._coming[fact.machine] = vector_of(fact.coming)
 
     @on("fuxi.group_holds")
-    def _holds(self, now_ns: int, fact: Any) -> None:
+    def _holds(self, now_ns: int, fact: trace_facts.GroupHolds) -> None:
         self._held.setdefault(fact.machine, {})[fact.group] = vector_of(fact.vector)
 
     @on("fuxi.unit_waits")
-    def _waits(self, now_ns: int, fact: Any) -> None:
+    def _waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
         vector = vector_of(fact.vector)
         others = {name: group for name, group in self._groups.items() if name != fact.group and max(group.borrowed) > 0}
         room_is_made = fact.unclaimed <= 0

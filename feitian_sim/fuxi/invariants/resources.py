@@ -2,10 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 _REMEDY = "add a load of kind fuxi-jobs whose jobs end within the run"
 
@@ -16,7 +21,13 @@ _RIVALS = ("fuxi-groups",)
 Name = tuple[str, str, int, int]
 
 
-def name_of(fact: Any) -> Name:
+def name_of(
+    fact: facts.ProcessStarted
+    | facts.ProcessEnded
+    | trace_facts.WorkBegun
+    | trace_facts.WorkDone
+    | trace_facts.MemoryOverused,
+) -> Name:
     """The process of a fact."""
     return fact.machine, fact.app, fact.unit, fact.worker
 
@@ -41,11 +52,11 @@ class MachinesHoldWhatFits(Invariant):
         self._there: dict[Name, tuple[int, ...]] = {}
 
     @on("fuxi.machine_offered")
-    def _offered(self, now_ns: int, fact: Any) -> None:
+    def _offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
         self._free.setdefault(fact.machine, list(vector_of(fact.vector)))
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
         vector = self._there[name_of(fact)] = vector_of(fact.vector)
         free = self._free[fact.machine]
@@ -56,7 +67,7 @@ class MachinesHoldWhatFits(Invariant):
                 self.broken(now_ns, f"{text} capacity in dimension {place} by {-free[place]}")
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self._gone(name_of(fact))
 
     def _gone(self, name: Name) -> None:
@@ -64,7 +75,7 @@ class MachinesHoldWhatFits(Invariant):
             self._free[name[0]][place] += amount
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         for name in [one for one in self._there if one[0] == fact.machine]:
             self._gone(name)
 
@@ -79,7 +90,7 @@ class QuotaIsKept(Invariant):
     remedy = _REMEDY
 
     @on("fuxi.group_charged")
-    def _charged(self, now_ns: int, fact: Any) -> None:
+    def _charged(self, now_ns: int, fact: trace_facts.GroupCharged) -> None:
         self.evaluated += 1
         for place, most in enumerate(vector_of(fact.maximum)):
             used = vector_of(fact.used)[place]
@@ -99,7 +110,7 @@ class TheLeastGoesFirst(Invariant):
     remedy = "a process must be preempted: add jobs of two priorities that need more than the cluster has"
 
     @on("fuxi.displaced")
-    def _displaced(self, now_ns: int, fact: Any) -> None:
+    def _displaced(self, now_ns: int, fact: trace_facts.Displaced) -> None:
         self.evaluated += 1
         if fact.unit == 0:
             self.broken(now_ns, f"the master of {fact.app} on {fact.machine} was preempted")
@@ -135,17 +146,17 @@ class BooksBalance(Invariant):
         "fuxi.machine_given_up",
         "fuxi.master_stopped",
     )
-    def _change(self, now_ns: int, fact: Any) -> None:
+    def _change(self, now_ns: int, fact: Fact) -> None:
         self._changed_ns = max(self._changed_ns, now_ns)
 
     @on("fuxi.books_audited")
-    def _audited(self, now_ns: int, fact: Any) -> None:
+    def _audited(self, now_ns: int, fact: trace_facts.BooksAudited) -> None:
         self.evaluated += 1
         if fact.problem:
             self.broken(now_ns, f"{fact.whose}: {fact.problem}")
 
     @on("fuxi.machine_booked")
-    def _booked(self, now_ns: int, fact: Any) -> None:
+    def _booked(self, now_ns: int, fact: trace_facts.MachineBooked) -> None:
         if fact.machine not in self._core or now_ns - self._changed_ns < self._AT_REST_NS:
             return
         self.evaluated += 1
@@ -168,18 +179,18 @@ class DisabledGetNothing(Invariant):
         self._disabled: dict[str, None] = {}
 
     @on("fuxi.machine_enabled")
-    def _enabled(self, now_ns: int, fact: Any) -> None:
+    def _enabled(self, now_ns: int, fact: facts.MachineEnabled) -> None:
         self._disabled.pop(fact.machine, None)
 
     @on("fuxi.disabled_counted")
-    def _counted(self, now_ns: int, fact: Any) -> None:
+    def _counted(self, now_ns: int, fact: trace_facts.DisabledCounted) -> None:
         self.evaluated += 1
         self._disabled = dict.fromkeys(fact.machines.split())
         if len(self._disabled) > fact.most:
             self.broken(now_ns, f"{len(self._disabled)} machines are disabled, of at most {fact.most}: {fact.machines}")
 
     @on("fuxi.granted")
-    def _granted(self, now_ns: int, fact: Any) -> None:
+    def _granted(self, now_ns: int, fact: facts.UnitsGranted) -> None:
         if self._disabled and fact.count > 0:
             self.evaluated += 1
             if fact.machine in self._disabled:
@@ -202,14 +213,14 @@ class NothingFreeBesideWhoWaits(Invariant):
         self._free: dict[str, tuple[int, ...]] = {}
 
     @on("fuxi.machine_free")
-    def _is_free(self, now_ns: int, fact: Any) -> None:
+    def _is_free(self, now_ns: int, fact: trace_facts.MachineFree) -> None:
         if now_ns != self._at_ns:
             self._at_ns = now_ns
             self._free.clear()
         self._free[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.unit_waits")
-    def _waits(self, now_ns: int, fact: Any) -> None:
+    def _waits(self, now_ns: int, fact: trace_facts.UnitWaits) -> None:
         if now_ns != self._at_ns or not fact.room:
             return
         self.evaluated += 1
@@ -240,28 +251,28 @@ class ProcessesAreWatched(Invariant):
         self._crashed_ns: dict[str, int] = {}
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self.evaluated += 1
         if name_of(fact) in self._there:
             self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} was started twice")
         self._there[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self.evaluated += 1
         if self._there.pop(name_of(fact), 0) == 0 and self._crashed_ns.get(fact.machine) != now_ns:
             self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended and was not there")
         self._late(now_ns, name_of(fact), self._over.pop(name_of(fact), now_ns))
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._crashed_ns[fact.machine] = now_ns
         for name in [one for one in self._there if one[0] == fact.machine]:
             del self._there[name]
             self._over.pop(name, None)
 
     @on("fuxi.memory_overused")
-    def _overused(self, now_ns: int, fact: Any) -> None:
+    def _overused(self, now_ns: int, fact: trace_facts.MemoryOverused) -> None:
         # Before the core is healed, the Tubo may be paused or die.
         if self._healed_ns is not None and now_ns >= self._healed_ns and fact.machine in self._core:
             self._over.setdefault(name_of(fact), fact.due_ns)

@@ -8,11 +8,15 @@ tolerance.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.jobs import JOBS
 from feitian_sim.fuxi.invariants.resources import vector_of
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.fuxi.job import facts as job_facts
 
 
 def _numbers(text: str) -> tuple[int, ...]:
@@ -79,14 +83,14 @@ class NoFasterThanItsChain(Invariant):
         self.jobs: dict[str, JobTimes] = {}
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Any) -> None:
+    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, JobTimes(now_ns))
         if fact.number not in job.tasks:
             job.numbers[fact.task] = fact.number
             job.tasks[fact.number] = TaskTimes(vector_of(fact.vector), _numbers(fact.after), _numbers(fact.along))
 
     @on("fuxi.instance_drawn")
-    def _drawn(self, now_ns: int, fact: Any) -> None:
+    def _drawn(self, now_ns: int, fact: job_facts.InstanceDrawn) -> None:
         times_ns = self.jobs[fact.app].tasks[fact.task].times_ns
         before_ns = times_ns.setdefault(fact.instance, fact.compute_ns)
         if before_ns != fact.compute_ns:
@@ -96,7 +100,7 @@ class NoFasterThanItsChain(Invariant):
             )
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         job = self.jobs.get(fact.app)
         if job is None:
             return
@@ -107,7 +111,7 @@ class NoFasterThanItsChain(Invariant):
         self._judge(now_ns, text, now_ns - job.since_ns, least_ns)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self.jobs.get(fact.job)
         if job is not None and fact.ok:
             self.evaluated += 1
@@ -119,7 +123,7 @@ class NoFasterThanItsChain(Invariant):
             self.broken(now_ns, f"{what} {took} after its job began, and its chain takes {least}")
 
     @on("fuxi.app_ended")
-    def _forgotten(self, now_ns: int, fact: Any) -> None:
+    def _forgotten(self, now_ns: int, fact: facts.AppEnded) -> None:
         self.jobs.pop(fact.app, None)
 
 
@@ -144,11 +148,11 @@ class NoFasterThanTheMachines(Invariant):
         self._ended: list[tuple[int, tuple[int, ...]]] = []
 
     @on("fuxi.machine_offered")
-    def _offered(self, now_ns: int, fact: Any) -> None:
+    def _offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
         self._capacity[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.task_planned")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.app in self._over_already:
             return
         if not self._open:
@@ -157,12 +161,12 @@ class NoFasterThanTheMachines(Invariant):
         self._open[fact.app] = None
 
     @on("fuxi.app_ended")
-    def _closed(self, now_ns: int, fact: Any) -> None:
+    def _closed(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._open.pop(fact.app, None)
         self._over_already.pop(fact.app, None)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self._chains.jobs.get(fact.job)
         if job is None or not fact.ok or fact.job not in self._open:
             return

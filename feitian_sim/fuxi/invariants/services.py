@@ -6,11 +6,18 @@ They judge by what the workers do and what the clients get, not by the table of 
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.promises import Core, Open, Promises
 from feitian_sim.fuxi.invariants.resources import Name, name_of
+from feitian_sim.kernel import unfinished as kernel_unfinished
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts
+    from feitian_sim.fuxi.loads import facts as loads_facts
+    from feitian_sim.fuxi.service import facts as service_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 
 def _can_recover(core: Core) -> bool:
@@ -31,29 +38,29 @@ class PartitionsAreServed(Promises):
         super().__init__(core)
         # By service: the keys at which a partition has ever begun or ended. A gap begins at one of them.
         self._bounds: dict[str, dict[str, None]] = {}
-        self._loaded: dict[str, dict[tuple[int, int], Any]] = {}
+        self._loaded: dict[str, dict[tuple[int, int], service_facts.PartitionLoaded]] = {}
         self._until_ns: dict[tuple[str, int], int] = {}
 
     @on("fuxi.service_wanted")
-    def _wanted(self, now_ns: int, fact: Any) -> None:
+    def _wanted(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
         if fact.has_partitions:
             self._bounds.setdefault(fact.app, {"": None})
 
     @on("fuxi.service_lease")
-    def _leased(self, now_ns: int, fact: Any) -> None:
+    def _leased(self, now_ns: int, fact: service_facts.ServiceLease) -> None:
         self._until_ns[fact.app, fact.worker] = fact.until_ns
 
     @on("fuxi.partition_loaded")
-    def _load(self, now_ns: int, fact: Any) -> None:
+    def _load(self, now_ns: int, fact: service_facts.PartitionLoaded) -> None:
         self._bounds.get(fact.app, {}).update({fact.low: None, fact.high: None})
         self._loaded.setdefault(fact.app, {})[fact.partition, fact.token] = fact
 
     @on("fuxi.partition_unloaded")
-    def _unload(self, now_ns: int, fact: Any) -> None:
+    def _unload(self, now_ns: int, fact: service_facts.PartitionUnloaded) -> None:
         self._loaded.get(fact.app, {}).pop((fact.partition, fact.token), None)
 
     @on("fuxi.app_ended")
-    def _stopped(self, now_ns: int, fact: Any) -> None:
+    def _stopped(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._bounds.pop(fact.app, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -82,33 +89,33 @@ class WorkersAreReplaced(Promises):
         self._overdue: dict[Any, str] = {}
 
     @on("fuxi.service_wanted")
-    def _described(self, now_ns: int, fact: Any) -> None:
+    def _described(self, now_ns: int, fact: service_facts.ServiceWanted) -> None:
         self._wanted[fact.app, fact.unit] = fact.instances
 
     @on("fuxi.app_submitted")
-    def _submitted(self, now_ns: int, fact: Any) -> None:
+    def _submitted(self, now_ns: int, fact: facts.AppSubmitted) -> None:
         if fact.app_kind == "service":
             # Unit 0 is its master.
             self._wanted[fact.app, 0] = 1
 
     @on("fuxi.app_ended")
-    def _stopped(self, now_ns: int, fact: Any) -> None:
+    def _stopped(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._wanted = {role: count for role, count in self._wanted.items() if role[0] != fact.app}
 
     @on("fuxi.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: facts.ProcessStarted) -> None:
         self._running[name_of(fact)] = None
 
     @on("fuxi.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self._running.pop(name_of(fact), None)
 
     @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
         self._running = {name: None for name in self._running if name[0] != fact.machine}
 
     @on("fuxi.units_wanted")
-    def _waits(self, now_ns: int, fact: Any) -> None:
+    def _waits(self, now_ns: int, fact: facts.UnitsWanted) -> None:
         self._overdue.pop((fact.app, fact.unit), None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -147,7 +154,7 @@ class RequestsAreAnswered(Invariant):
         self._is_served: dict[tuple[str, int], bool] = {}
 
     @on("fuxi.service_request")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: loads_facts.ServiceRequest) -> None:
         core, place = self._core, (fact.load, fact.place)
         is_served = fact.ok and fact.start_ns >= core.healed_ns
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
@@ -156,7 +163,7 @@ class RequestsAreAnswered(Invariant):
             self.broken(now_ns, f"a request of {fact.load}, begun in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
-    def _open(self, now_ns: int, fact: Any) -> None:
+    def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:
         core = self._core
         waited_ns = now_ns - max(fact.start_ns, core.healed_ns)
         is_late = fact.ends_as == "fuxi.service_request" and waited_ns >= core.bound_ns

@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 
 class StoppedWorkersStayAway(Invariant):
@@ -22,16 +26,16 @@ class StoppedWorkersStayAway(Invariant):
         self._stopped: dict[str, dict[tuple[str, int], int]] = {}
 
     @on("fuxi.worker_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: trace_facts.WorkerOrdered) -> None:
         if fact.to_stop:
             self._stopped.setdefault(fact.machine, {}).setdefault((fact.app, fact.worker), now_ns)
 
     @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
         self._stopped.pop(fact.machine, None)
 
     @on("fuxi.process_started", "fuxi.worker_ready")
-    def _runs(self, now_ns: int, fact: Any) -> None:
+    def _runs(self, now_ns: int, fact: facts.ProcessStarted | facts.WorkerReady) -> None:
         if not fact.unit:
             return
         self.evaluated += 1

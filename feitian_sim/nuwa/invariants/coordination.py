@@ -5,15 +5,28 @@ The tree is compared with a small reference model, command by command and at eac
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Any, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.nuwa.invariants.tree_model import TreeModel
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.nuwa import facts
 
 #: Results that show the state of the tree.
 _TELLING = ("", "no-node", "exists", "bad-version", "not-empty")
 _TRUE_RATE_PPB = 1_000_000_000
 _READS = ("get", "stat", "names", "values")
+
+
+class _ResourceTouched(Protocol):
+    """``nuwa.resource_touched``."""
+
+    lock: str
+    owner: str
+    token: int
+    accepted: bool
 
 
 class TreeIsAsCommanded(Invariant):
@@ -30,17 +43,17 @@ class TreeIsAsCommanded(Invariant):
         self.model = TreeModel()
 
     @on("nuwa.founded")
-    def _founded(self, now_ns: int, fact: Any) -> None:
+    def _founded(self, now_ns: int, fact: facts.NodeFounded) -> None:
         self.model.found(fact.path, fact.value, fact.version, fact.session)
         self.model.sums[1] = self.model.sum
 
     @on("nuwa.session_founded")
-    def _session(self, now_ns: int, fact: Any) -> None:
+    def _session(self, now_ns: int, fact: facts.SessionFounded) -> None:
         if fact.session < 0:
             self.model.sessions[fact.session] = None
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         self.evaluated += 1
         model = self.model
         if fact.slot > model.slot:
@@ -70,11 +83,11 @@ class CommandsAreAsSent(Invariant):
         self._sent: dict[tuple[int, int], tuple[Any, ...]] = {}
 
     @on("nuwa.command_sent")
-    def _asked(self, now_ns: int, fact: Any) -> None:
+    def _asked(self, now_ns: int, fact: facts.CommandSent) -> None:
         self._sent[fact.session, fact.sequence] = _change_of(fact)
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         # An attacker's write has no client and no session.
         if not fact.sequence or fact.error == "session-expired":
             return
@@ -85,7 +98,7 @@ class CommandsAreAsSent(Invariant):
             self.broken(now_ns, f"{text}, whose client sent {sent}")
 
 
-def _change_of(fact: Any) -> tuple[Any, ...]:
+def _change_of(fact: facts.CommandSent | facts.CommandApplied) -> tuple[Any, ...]:
     return fact.op, fact.path, fact.value, fact.version, fact.ephemeral, fact.sequential
 
 
@@ -103,7 +116,7 @@ class StateIsTheLog(Invariant):
         self._tree = tree
 
     @on("nuwa.state")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.StateTold) -> None:
         expected = self._tree.model.sums.get(fact.slot)
         if expected is None:
             return
@@ -129,12 +142,12 @@ class ReadsNeverGoBack(Invariant):
         self._told: dict[str, list[tuple[int, int]]] = {}
 
     @on("nuwa.session_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
         # A new session has seen nothing yet.
         self._told.pop(fact.owner, None)
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.error not in _TELLING:
             return
         told = self._told.setdefault(fact.owner, [])
@@ -148,7 +161,7 @@ class ReadsNeverGoBack(Invariant):
         self._note(told, now_ns, fact.zxid)
 
     @on("nuwa.notice")
-    def _noticed(self, now_ns: int, fact: Any) -> None:
+    def _noticed(self, now_ns: int, fact: facts.NoticeTold) -> None:
         self._note(self._told.setdefault(fact.owner, []), now_ns, fact.zxid)
 
     @staticmethod
@@ -170,15 +183,15 @@ class NoticesInOrder(Invariant):
         super().__init__()
         self._tree = tree
         self._last: dict[int, int] = {}
-        self._set: dict[tuple[int, int], Any] = {}
+        self._set: dict[tuple[int, int], facts.WatchSet] = {}
         self._fired: dict[tuple[int, int], None] = {}
 
     @on("nuwa.watch_set")
-    def _asked(self, now_ns: int, fact: Any) -> None:
+    def _asked(self, now_ns: int, fact: facts.WatchSet) -> None:
         self._set[fact.session, fact.number] = fact
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
         self.evaluated += 1
         watch = self._set.get((fact.session, fact.number))
         if watch is None:
@@ -211,12 +224,12 @@ class NoticeBeforeEffect(Invariant):
         self._fired: dict[tuple[str, int], None] = {}
 
     @on("nuwa.watch_set")
-    def _set(self, now_ns: int, fact: Any) -> None:
+    def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
         if fact.what == "node":
             self._asked.setdefault(fact.owner, []).append((fact.number, fact.path))
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
         self._fired[fact.owner, fact.number] = None
         path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
         self.evaluated += bool(path)
@@ -225,12 +238,12 @@ class NoticeBeforeEffect(Invariant):
             self.broken(now_ns, text)
 
     @on("nuwa.session_lost")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._open.pop(fact.owner, None)
         self._asked.pop(fact.owner, None)
 
     @on("nuwa.operation")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.Operation) -> None:
         # A fresh read is answered by the leader, which may be ahead of the server that sends the notifications.
         if fact.op not in _READS or fact.error not in _TELLING:
             return
@@ -265,7 +278,7 @@ class FencedExclusion(Invariant):
         self._offices: dict[str, tuple[int, str]] = {}
 
     @on("nuwa.resource_touched")
-    def _touched(self, now_ns: int, fact: Any) -> None:
+    def _touched(self, now_ns: int, fact: _ResourceTouched) -> None:
         self.evaluated += 1
         if not fact.accepted:
             return
@@ -278,7 +291,7 @@ class FencedExclusion(Invariant):
             self.broken(now_ns, f"{holder} and {fact.owner} hold {fact.lock} under token {fact.token}")
 
     @on("nuwa.elected")
-    def _elected(self, now_ns: int, fact: Any) -> None:
+    def _elected(self, now_ns: int, fact: facts.Elected) -> None:
         self.evaluated += 1
         before, holder = self._offices.get(fact.path, (-1, ""))
         # A leader that stepped down while it was cut off may be elected again with the same candidacy.
@@ -308,21 +321,21 @@ class SessionsEndLate(Invariant):
         self._jumped_ns = 0
 
     @on("hardware.clock_changed")
-    def _clock(self, now_ns: int, fact: Any) -> None:
+    def _clock(self, now_ns: int, fact: hardware_facts.ClockChanged) -> None:
         self._rate_ppb = max(self._rate_ppb, fact.rate_ppb)
         # Each change of a clock rounds its time to whole nanoseconds.
         self._jumped_ns += fact.jump_ns + 1
 
     @on("nuwa.contact")
-    def _met(self, now_ns: int, fact: Any) -> None:
+    def _met(self, now_ns: int, fact: facts.ContactMade) -> None:
         self._contact_ns[fact.session] = max(fact.sent_ns, self._contact_ns.get(fact.session, 0))
 
     @on("nuwa.session_founded")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.SessionFounded) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_expired")
-    def _declared(self, now_ns: int, fact: Any) -> None:
+    def _declared(self, now_ns: int, fact: facts.SessionExpired) -> None:
         timeout_ns = self._timeouts.get(fact.session)
         if timeout_ns is not None:
             self.evaluated += 1
@@ -331,7 +344,7 @@ class SessionsEndLate(Invariant):
                 self.broken(now_ns, text)
 
     @on("nuwa.applied")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.CommandApplied) -> None:
         # A deposed leader may still declare sessions over. Only applied commands count, at the first server that applies.
         if fact.op != "end" or fact.value != "expired" or fact.error or fact.session in self._over:
             return
@@ -367,7 +380,7 @@ class CommandsOnce(Invariant):
         self._given: dict[tuple[int, int], tuple[int, str, str]] = {}
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         if not fact.sequence or fact.error in _OF_NO_EFFECT:
             return
         key = (fact.session, fact.sequence)

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Hashable, Mapping
 from typing import Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.models import Deterministic, Refusal, State
 
@@ -65,7 +66,7 @@ class LinearizableNodes(Linearizable):
         **{op: op for op in ("put", "cas", "create", "delete", "stat")},
     }
 
-    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The object of the operation, and its argument."""
         return f"{fact.load}/{fact.key}", _argument(op, fact.argument)
 

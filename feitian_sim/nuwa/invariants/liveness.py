@@ -3,12 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+from feitian_sim.kernel import Fact
 from feitian_sim.nuwa.invariants.coordination import TreeIsAsCommanded
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.nuwa import facts
+    from feitian_sim.replog import facts as replog_facts
 
 #: The most elections of a group that are accepted after the bound.
 _ELECTIONS = 2
@@ -44,7 +50,7 @@ class OneLeaderStays(Invariant):
         self._elections: dict[str, int] = {}
 
     @on("history.invoked")
-    def _seen(self, now_ns: int, fact: Any) -> None:
+    def _seen(self, now_ns: int, fact: Fact) -> None:
         if now_ns >= self._from_ns:
             self.evaluated += 1
 
@@ -57,12 +63,12 @@ class OneLeaderStays(Invariant):
         self.evaluated += self.settled(now_ns)
 
     @on("dayu.process_stopped")
-    def _upgraded(self, now_ns: int, fact: Any) -> None:
+    def _upgraded(self, now_ns: int, fact: Fact) -> None:
         """A rollout restarts leaders on purpose."""
         self._elections.clear()
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: Any) -> None:
+    def _elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
         self._last_ns = max(self._last_ns, now_ns)
         if now_ns < self._from_ns:
             return
@@ -94,11 +100,11 @@ class SilentSessionsEnd(Invariant):
         self._lost: dict[int, int] = {}
 
     @on("nuwa.session_founded")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.SessionFounded) -> None:
         self._timeouts[fact.session] = fact.timeout_ns
 
     @on("nuwa.session_lost")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._lost[fact.session] = now_ns
 
     def settled(self, now_ns: int) -> bool:
@@ -142,7 +148,7 @@ class NoticesArrive(Invariant):
         self._healed_ns = config.liveness.after
         self._bound_ns = config.converge
         self._core = config.liveness.core
-        self._waiting: dict[tuple[str, int], Any] = {}
+        self._waiting: dict[tuple[str, int], facts.WatchSet] = {}
         # By watch: the slot shown by the read that set it. By client: watches whose read has no answer yet, by path and
         # time of the read, since the later of two reads may be answered first.
         self._since: dict[tuple[str, int], int] = {}
@@ -151,7 +157,7 @@ class NoticesArrive(Invariant):
         self._times: dict[int, int] = {}
 
     @on("nuwa.watch_set")
-    def _set(self, now_ns: int, fact: Any) -> None:
+    def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
         # A server outside the core may never hear anything again.
         _, is_server, machine = fact.owner.partition("@")
         if fact.what == "node" and (not is_server or machine in self._core):
@@ -159,7 +165,7 @@ class NoticesArrive(Invariant):
             self._asked.setdefault(fact.owner, {})[fact.path, now_ns] = fact.number
 
     @on("nuwa.operation")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op not in ("get", "stat"):
             return
         number = self._asked.get(fact.owner, {}).pop((fact.path, fact.start_ns), None)
@@ -171,21 +177,21 @@ class NoticesArrive(Invariant):
             self._waiting.pop((fact.owner, number), None)
 
     @on("nuwa.notice")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.NoticeTold) -> None:
         if self._waiting.pop((fact.owner, fact.number), None) is not None:
             self.evaluated += 1
 
     @on("nuwa.session_lost")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: facts.SessionLost) -> None:
         self._over[fact.owner] = None
 
     @on("nuwa.session_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
         """A restarted client has the same name and numbers its watches anew."""
         self._forget(fact.owner, fact.session)
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         self._forget(f"{fact.role}@{fact.machine}")
 
     def _forget(self, owner: str, but_session: int | None = None) -> None:
@@ -198,7 +204,7 @@ class NoticesArrive(Invariant):
             self._asked.pop(owner, None)
 
     @on("nuwa.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.CommandApplied) -> None:
         self._times.setdefault(fact.slot, now_ns)
 
     def settled(self, now_ns: int) -> bool:

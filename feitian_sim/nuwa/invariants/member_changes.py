@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.nuwa import facts
 
 
 class ChangesOfMembersEnd(Invariant):
@@ -29,15 +33,15 @@ class ChangesOfMembersEnd(Invariant):
         self._open: tuple[int, Any] | None = None
 
     @on("hardware.disk_failed")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._able.discard(fact.disk.rpartition("/")[0])
 
     @on("nuwa.change_begun")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: facts.ChangeBegun) -> None:
         self._open = (now_ns, fact)
 
     @on("nuwa.server_replaced")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.ServerReplaced) -> None:
         self.evaluated += 1
         self._open = None
 

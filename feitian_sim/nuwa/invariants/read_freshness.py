@@ -7,9 +7,13 @@ ballot of the leader shows it even if nothing was written: another leader was el
 from __future__ import annotations
 
 from bisect import bisect_left
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa import facts
+    from feitian_sim.replog import facts as replog_facts
 
 #: Results of a read that show a state.
 _TELLING = ("", "no-node")
@@ -32,7 +36,7 @@ class FreshReadsAreFresh(Invariant):
         self._slots: list[int] = []
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op in _WRITES:
             if not fact.error and (not self._slots or fact.zxid > self._slots[-1]):
                 self._times_ns.append(now_ns)
@@ -66,7 +70,7 @@ class ReadsAskTheNewestLeader(Invariant):
         self._of: dict[tuple[str, int], int] = {}
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: Any) -> None:
+    def _elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
         ballots = self._ballots.setdefault(fact.group, [])
         if not ballots or fact.ballot > ballots[-1]:
             self._times_ns.setdefault(fact.group, []).append(now_ns)
@@ -74,7 +78,7 @@ class ReadsAskTheNewestLeader(Invariant):
         self._of[fact.group, fact.member] = fact.ballot
 
     @on("replog.read_allowed")
-    def _allowed(self, now_ns: int, fact: Any) -> None:
+    def _allowed(self, now_ns: int, fact: replog_facts.ReadAllowed) -> None:
         self.evaluated += 1
         known = bisect_left(self._times_ns.get(fact.group, []), fact.asked_ns)
         if not known:

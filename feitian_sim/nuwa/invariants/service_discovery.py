@@ -7,16 +7,43 @@ resolver has read.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar, Protocol
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa import facts
 
 #: The least calls per server from which the spread is judged.
 _ENOUGH = 10
 #: The spread is uneven if a server has less than the mean over this factor, or more than the mean times it.
 _TOLERANCE = 3
+
+
+class _ServerBegan(Protocol):
+    """``kuafu.server_began``."""
+
+    service: str
+    address: str
+    balance: str
+
+
+class _ServerOver(Protocol):
+    """``kuafu.server_over``."""
+
+    service: str
+    address: str
+
+
+class _Called(Protocol):
+    """``kuafu.call``."""
+
+    server: str
+    start_ns: int
+    error: str
 
 
 @dataclass(slots=True)
@@ -46,17 +73,17 @@ class _Names(Invariant):
         self._known: dict[tuple[str, str], tuple[str, ...]] = {}
 
     @on("kuafu.server_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: _ServerBegan) -> None:
         self._servers[fact.service, fact.address] = Server(now_ns)
 
     @on("kuafu.server_over")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: _ServerOver) -> None:
         server = self._servers[fact.service, fact.address]
         if server.over_ns < 0:
             server.over_ns = now_ns
 
     @on("nuwa.resolved")
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
         self._known[fact.machine, fact.service] = tuple(fact.addresses.split(",")) if fact.addresses else ()
 
     def _in_core(self, address: str) -> bool:
@@ -102,26 +129,26 @@ class FoundAgain(_Names):
         self._even: dict[str, None] = {}
         self._agreed = False
 
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: _ServerBegan) -> None:
         super()._began(now_ns, fact)
         if fact.balance == "round-robin":
             self._even[fact.service] = None
         self._begin_anew(now_ns)
 
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: _ServerOver) -> None:
         self._judge_spread(now_ns)
         self._judge_listed(now_ns, fact.service, fact.address)
         super()._over(now_ns, fact)
         self._begin_anew(now_ns)
 
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: facts.ServiceResolved) -> None:
         super()._resolved(now_ns, fact)
         self._begin_anew(now_ns)
 
     # Calls succeed
 
     @on("kuafu.call")
-    def _called(self, now_ns: int, fact: Any) -> None:
+    def _called(self, now_ns: int, fact: _Called) -> None:
         if fact.start_ns < self._healed_ns + self._bound_ns or not fact.server.startswith("nuwa://"):
             return
         service = fact.server.rpartition("/")[2]
@@ -145,7 +172,7 @@ class FoundAgain(_Names):
         self._agreed = bool(known) and same and now_ns >= self._healed_ns
 
     @on("kuafu.rpc_run")
-    def _ran(self, now_ns: int, fact: Any) -> None:
+    def _ran(self, now_ns: int, fact: protocols.RpcRun) -> None:
         if self._agreed:
             self._runs[fact.server] = self._runs.get(fact.server, 0) + 1
 

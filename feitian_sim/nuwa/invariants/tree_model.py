@@ -7,7 +7,10 @@ of each command where the rules define it. After each slot it keeps a hash of th
 from __future__ import annotations
 
 from hashlib import blake2b
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa import facts
 
 #: Errors by the rules of names and sizes: the model accepts them from the server and checks that nothing changed.
 _TAKEN_AT_THEIR_WORD = ("bad-path", "too-large", "is-directory", "ephemeral-parent", "bad-request", "denied", "no-parent")
@@ -43,7 +46,7 @@ class TreeModel:
         """Add a node that exists at the start of the run."""
         self._set(path, Node(value, version, session))
 
-    def predict(self, fact: Any) -> tuple[str, str]:
+    def predict(self, fact: facts.CommandApplied) -> tuple[str, str]:
         """Apply the command of the next slot. Returns its right answer."""
         self.slot = fact.slot
         answer = self._answer(fact)
@@ -51,7 +54,7 @@ class TreeModel:
         self.sums[fact.slot] = self.sum
         return answer
 
-    def _answer(self, fact: Any) -> tuple[str, str]:
+    def _answer(self, fact: facts.CommandApplied) -> tuple[str, str]:
         if fact.op == "open":
             number = self._nonces.setdefault(fact.path, fact.slot)
             if number == fact.slot:
@@ -77,7 +80,7 @@ class TreeModel:
         self._nonces = {nonce: number for nonce, number in self._nonces.items() if number != session}
         return "", ""
 
-    def _change(self, fact: Any) -> tuple[str, str]:
+    def _change(self, fact: facts.CommandApplied) -> tuple[str, str]:
         if fact.error in _TAKEN_AT_THEIR_WORD:
             return fact.error, fact.result
         if fact.op == "multi":
@@ -97,7 +100,7 @@ class TreeModel:
         self._set(fact.path, Node(fact.value, node.version + 1, node.session))
         return "", str(node.version + 1)
 
-    def _create(self, fact: Any) -> tuple[str, str]:
+    def _create(self, fact: facts.CommandApplied) -> tuple[str, str]:
         path = fact.path
         if fact.sequential:
             # The directory chooses the number, but never the same twice.
@@ -111,7 +114,7 @@ class TreeModel:
         self._set(path, Node(fact.value, 0, fact.session if fact.ephemeral else 0))
         return "", path
 
-    def _several(self, fact: Any) -> tuple[str, str]:
+    def _several(self, fact: facts.CommandApplied) -> tuple[str, str]:
         if fact.error:
             return fact.error, fact.result
         for one in fact.value.split(";"):

@@ -12,9 +12,13 @@ It is judged by a model of each block, written from the promise to clients and n
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
 
 _NEVER = 1 << 62
 
@@ -62,18 +66,18 @@ class BlocksAreAsWritten(Invariant):
         self._crash_ns = -1
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: Fact) -> None:
         self._crash_ns = now_ns
 
     @on("pangu.blocks_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: trace_facts.BlocksOpened) -> None:
         file = self.files.setdefault(fact.path, File())
         if fact.is_new:
             file.blocks = {}
         file.holder, file.turn, file.opened_ns, file.sent = fact.holder, file.turn + 1, now_ns, {}
 
     @on("pangu.blocks_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: trace_facts.BlocksSent) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             file.late[fact.holder, fact.number] = None
@@ -83,7 +87,7 @@ class BlocksAreAsWritten(Invariant):
             file.block(place).append(write)
 
     @on("pangu.blocks_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if (fact.holder, fact.number) in file.late:
@@ -93,7 +97,7 @@ class BlocksAreAsWritten(Invariant):
                 write.acknowledged_ns = now_ns
 
     @on("pangu.blocks_flushed")
-    def _flushed(self, now_ns: int, fact: Any) -> None:
+    def _flushed(self, now_ns: int, fact: trace_facts.BlocksFlushed) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             return
@@ -103,7 +107,7 @@ class BlocksAreAsWritten(Invariant):
                 del writes[:last]
 
     @on("pangu.blocks_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: trace_facts.BlocksRead) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if fact.holder != file.holder:
@@ -139,7 +143,7 @@ class FlushedBlocksAreHeld(Invariant):
         self._files = reads.files
 
     @on("pangu.blocks_held")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: trace_facts.BlocksHeld) -> None:
         file = self._files.get(fact.path)
         if file is None:
             return

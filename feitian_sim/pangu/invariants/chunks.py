@@ -5,9 +5,13 @@ They compare what chunk servers, primaries and the active master do with what th
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import facts, trace_facts
 
 _REMEDY = "add a load of kind write or append"
 
@@ -31,7 +35,7 @@ class OnePrimary(Invariant):
         self._orders: dict[tuple[int, int, int], tuple[int, str]] = {}
 
     @on("pangu.lease_taken")
-    def _taken(self, now_ns: int, fact: Any) -> None:
+    def _taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
         self.evaluated += 1
         key = (fact.chunk, fact.version)
         first = self._primaries.setdefault(key, fact.server)
@@ -40,7 +44,7 @@ class OnePrimary(Invariant):
         self._until[key] = max(fact.until_ns, self._until.get(key, 0))
 
     @on("pangu.turn_given")
-    def _turn(self, now_ns: int, fact: Any) -> None:
+    def _turn(self, now_ns: int, fact: trace_facts.TurnGiven) -> None:
         self.evaluated += 1
         until_ns = self._until.get((fact.chunk, fact.version), 0)
         if now_ns >= until_ns:
@@ -48,7 +52,7 @@ class OnePrimary(Invariant):
             self.broken(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self.evaluated += 1
         key = (fact.chunk, fact.version, fact.length_bytes)
         crc, first = self._orders.setdefault(key, (fact.crc, fact.server))
@@ -75,19 +79,19 @@ class AcknowledgedIsEverywhere(Invariant):
         self._acknowledged: dict[int, int] = {}
 
     @on("pangu.lease_granted")
-    def _granted(self, now_ns: int, fact: Any) -> None:
+    def _granted(self, now_ns: int, fact: trace_facts.LeaseGranted) -> None:
         self._replicas[fact.chunk, fact.version] = tuple(fact.servers.split())
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self._held[fact.server, fact.chunk] = fact.length_bytes
 
     @on("pangu.clone_stored")
-    def _copied(self, now_ns: int, fact: Any) -> None:
+    def _copied(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self._held[fact.server, fact.chunk] = fact.size_bytes
 
     @on("pangu.write_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: trace_facts.WriteAcknowledged) -> None:
         self.evaluated += 1
         for server in self._replicas.get((fact.chunk, fact.version), (fact.server,)):
             held = self._held.get((server, fact.chunk), 0)
@@ -97,7 +101,7 @@ class AcknowledgedIsEverywhere(Invariant):
         self._acknowledged[fact.chunk] = max(fact.length_bytes, self._acknowledged.get(fact.chunk, 0))
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: Any) -> None:
+    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self.evaluated += 1
         least = self._acknowledged.get(fact.chunk, 0)
         if fact.length_bytes < least:
@@ -124,13 +128,13 @@ class GrantsAreDurable(Invariant):
         self._logged: dict[int, int] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op in ("add", "raise"):
             version = 1 if fact.op == "add" else fact.number
             self._logged[fact.chunk] = max(version, self._logged.get(fact.chunk, 0))
 
     @on("pangu.lease_taken")
-    def _taken(self, now_ns: int, fact: Any) -> None:
+    def _taken(self, now_ns: int, fact: trace_facts.LeaseTaken) -> None:
         self.evaluated += 1
         logged = self._logged.get(fact.chunk, 0)
         if fact.version > logged:
@@ -151,7 +155,7 @@ class RepairKeepsItsPlace(Invariant):
     )
 
     @on("pangu.clone_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: trace_facts.CloneOrdered) -> None:
         self.evaluated += 1
         if fact.from_source > fact.most_from_source:
             self.broken(now_ns, f"{fact.source} sends {fact.from_source} clones, of at most {fact.most_from_source}")
@@ -166,7 +170,7 @@ class RepairKeepsItsPlace(Invariant):
             self.broken(now_ns, f"{text} before chunk {fact.instead}, which has fewer")
 
     @on("pangu.clone_stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: trace_facts.CloneStored) -> None:
         self.evaluated += 1
         # The network counts in whole nanoseconds.
         least_ns = fact.size_bytes * 8 * 1_000_000_000 // fact.most_bps
@@ -194,43 +198,45 @@ class ScrubFindsDamage(Invariant):
         self._aside: dict[Replica, int] = {}
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: Any) -> None:
+    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage in ("rot", "sector-error") and fact.what.startswith("chunk "):
             replica = _machine(fact.disk), int(fact.what.split()[1])
             if replica not in self._aside:
                 self._damaged.setdefault(replica, now_ns)
 
     @on("hardware.disk_failed")
-    def _disk(self, now_ns: int, fact: Any) -> None:
+    def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         for known in (self._damaged, self._aside):
             for replica in [one for one in known if one[0] == fact.machine]:
                 del known[replica]
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: hardware_facts.ProcessEnded) -> None:
         if fact.role == "pangu.chunkserver":
             # Replicas that were set aside stay so on the disk.
             self._rounds.pop(fact.machine, None)
 
     @on("pangu.scrub_begun")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: trace_facts.ScrubBegun) -> None:
         self._rounds[fact.server] = (now_ns, fact.every_ns)
 
     @on("pangu.damage_noticed")
-    def _noticed(self, now_ns: int, fact: Any) -> None:
+    def _noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
         replica = fact.server, fact.chunk
         self._gone(now_ns, fact)
         self._aside[replica] = now_ns
 
     @on("pangu.replica_dropped", "pangu.clone_stored")
-    def _gone(self, now_ns: int, fact: Any) -> None:
+    def _gone(
+        self, now_ns: int, fact: trace_facts.ReplicaDropped | trace_facts.CloneStored | trace_facts.DamageNoticed
+    ) -> None:
         replica = fact.server, fact.chunk
         self._aside.pop(replica, None)
         if self._damaged.pop(replica, None) is not None:
             self.evaluated += 1
 
     @on("hardware.disk_use")
-    def _time(self, now_ns: int, fact: Any) -> None:
+    def _time(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         for (server, chunk), hit_ns in self._damaged.items():
             if server != fact.machine or server not in self._rounds:
                 continue

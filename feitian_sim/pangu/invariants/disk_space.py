@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
 
 #: Facts of work for which space is reserved.
 _WORK = (
@@ -41,15 +45,15 @@ class ReservedSpaceComesBack(Invariant):
         self._has_jobs = False
 
     @on(*_WORK)
-    def _worked(self, now_ns: int, fact: Any) -> None:
+    def _worked(self, now_ns: int, fact: Fact) -> None:
         self._last_ns = max(self._last_ns, now_ns)
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Any) -> None:
+    def _planned(self, now_ns: int, fact: Fact) -> None:
         self._has_jobs = True
 
     @on("pangu.space_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: trace_facts.SpaceTold) -> None:
         if self._has_jobs or fact.server not in self._core or now_ns < self._last_ns + self._rest_ns:
             return
         self.evaluated += 1

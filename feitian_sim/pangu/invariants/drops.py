@@ -13,10 +13,14 @@ missing, beside those that faults have destroyed. This also judges drops that no
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import move_facts, stripe_facts, trace_facts
 
 Replica = tuple[str, int]
 
@@ -41,28 +45,28 @@ class _Drops(Invariant):
         self._move: tuple[int, Any] = (-1, None)
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: Any) -> None:
+    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         for chunk in filter(str.isdigit, fact.what.split()) if fact.what.startswith("chunk") else ():
             self._harmed.setdefault(int(chunk), {})[fact.disk.rpartition("/")[0]] = None
 
     @on("pangu.replicas_vanished")
-    def _vanished(self, now_ns: int, fact: Any) -> None:
+    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
         for chunk in map(int, fact.chunks.split()):
             self._harmed.setdefault(chunk, {})[fact.server] = None
             self._gone[fact.server, chunk] = None
 
     @on("pangu.replica_dropped")
-    def _dropped(self, now_ns: int, fact: Any) -> None:
+    def _dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
         self._gone[fact.server, fact.chunk] = None
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if fact.why == "copied":
             for known in (self._gone, self._reported, self._condemned):
                 known.pop((fact.server, fact.chunk), None)
 
     @on("pangu.master_heard")
-    def _heard(self, now_ns: int, fact: Any) -> None:
+    def _heard(self, now_ns: int, fact: trace_facts.MasterHeard) -> None:
         for replica in ((fact.server, int(chunk)) for chunk in fact.chunks.split()):
             if fact.are_lost:
                 self._reported.setdefault(replica, {})[fact.epoch] = None
@@ -73,15 +77,15 @@ class _Drops(Invariant):
                     known[replica].pop(fact.epoch, None)
 
     @on("pangu.move")
-    def _moved(self, now_ns: int, fact: Any) -> None:
+    def _moved(self, now_ns: int, fact: move_facts.ReplicaMoved) -> None:
         self._move = now_ns, fact
 
     @on("pangu.drop_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: trace_facts.DropOrdered) -> None:
         self._order = fact
 
     @on("pangu.drop_surveyed")
-    def _surveyed(self, now_ns: int, disks: Any) -> None:
+    def _surveyed(self, now_ns: int, disks: trace_facts.DropSurveyed) -> None:
         order = self._order
         self._condemned.setdefault((order.server, order.chunk), {})[order.epoch] = None
         if order.is_coded != self._of_pieces or order.server not in disks.good.split():
@@ -100,7 +104,7 @@ class _Drops(Invariant):
             text = f"the master orders {order.server} to drop a good copy of chunk {order.chunk}"
             self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on living servers: {kept}")
 
-    def _flaw(self, server: str, order: Any, disks: Any) -> str:
+    def _flaw(self, server: str, order: trace_facts.DropOrdered, disks: trace_facts.DropSurveyed) -> str:
         """Why the master must know that it cannot rely on the replica of a server; empty if it may."""
         replica = server, order.chunk
         if order.epoch in self._condemned.get(replica, ()):
@@ -113,7 +117,7 @@ class _Drops(Invariant):
             return "reported as damaged or lost"
         return "" if server in disks.damaged.split() or replica in self._gone else "never stored"
 
-    def _harmed_beside(self, fact: Any) -> int:
+    def _harmed_beside(self, fact: stripe_facts.PieceDropped | trace_facts.ReplicaDropped) -> int:
         """The number of other servers whose replica of the chunk a fault has damaged or destroyed."""
         return sum(server != fact.server for server in self._harmed.get(fact.chunk, ()))
 
@@ -139,11 +143,11 @@ class GoodCopiesStay(_Drops):
         self._coded: dict[int, None] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op == "stripe":
             self._coded.update(dict.fromkeys(map(int, fact.other.split())))
 
-    def _dropped(self, now_ns: int, fact: Any) -> None:
+    def _dropped(self, now_ns: int, fact: trace_facts.ReplicaDropped) -> None:
         super()._dropped(now_ns, fact)
         if not fact.needed or not fact.good or fact.chunk in self._coded:
             return
@@ -163,7 +167,7 @@ class PiecesStay(_Drops):
     _of_pieces = True
 
     @on("pangu.piece_dropped")
-    def _piece_dropped(self, now_ns: int, fact: Any) -> None:
+    def _piece_dropped(self, now_ns: int, fact: stripe_facts.PieceDropped) -> None:
         self.evaluated += 1
         if fact.is_last and fact.missing > 1 and not self._harmed_beside(fact):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"

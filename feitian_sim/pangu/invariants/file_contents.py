@@ -5,12 +5,15 @@ Files whose blocks are overwritten have an invariant of their own (:mod:`.blocks
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.invariants.file_tree_model import FileTreeModel
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import stripe_facts, trace_facts
 
 _PANGU = ("pangu",)
 
@@ -30,18 +33,18 @@ class ReadsAreAsWritten(Invariant):
         self.model = FileModel()
 
     @on("pangu.bytes_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: trace_facts.BytesSent) -> None:
         self.model.sent(fact)
 
     @on("pangu.bytes_acknowledged")
-    def _acknowledged(self, now_ns: int, fact: Any) -> None:
+    def _acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> None:
         self.evaluated += 1
         wrong = self.model.acknowledged(now_ns, fact)
         if wrong:
             self.broken(now_ns, f"{fact.client}: {wrong}")
 
     @on("pangu.chunk_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: trace_facts.ChunkRead) -> None:
         self.evaluated += 1
         wrong = self.model.read(fact)
         if wrong:
@@ -63,7 +66,7 @@ class TreeIsTheLog(Invariant):
         self._records: dict[int, tuple[Any, ...]] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         self.evaluated += 1
         said = (fact.op, fact.path, fact.other, fact.chunk, fact.number)
         if fact.index <= self._model.records:
@@ -78,7 +81,7 @@ class TreeIsTheLog(Invariant):
             self.broken(now_ns, f"record {fact.index} of {fact.member} is {said}: {wrong}")
 
     @on("pangu.tree_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: trace_facts.TreeTold) -> None:
         # The tree of a master also has its decisions that are not chosen yet. Those are in no log.
         expected = self._model.sums.get(fact.records)
         if expected is None:
@@ -109,16 +112,16 @@ class NothingIsLeftOver(Invariant):
         self._last_ns = -_UNDER_WAY_NS
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op in ("delete", "truncate", "abandon", "stripe"):
             self._last_ns = now_ns
 
     @on("pangu.coding_failed")
-    def _given_up(self, now_ns: int, fact: Any) -> None:
+    def _given_up(self, now_ns: int, fact: stripe_facts.CodingFailed) -> None:
         self._last_ns = now_ns
 
     @on("pangu.replicas_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: trace_facts.ReplicasTold) -> None:
         if fact.server not in self._core or now_ns < self._last_ns + _UNDER_WAY_NS:
             return
         self.evaluated += 1
@@ -144,11 +147,11 @@ class FileModel:
         # By chunk and offset: when the extent was acknowledged, and the extent.
         self._places: dict[int, dict[int, tuple[int, str]]] = {}
 
-    def sent(self, fact: Any) -> None:
+    def sent(self, fact: trace_facts.BytesSent) -> None:
         """A client sends this content: from now on the chunk may have it."""
         self._sent.setdefault(fact.chunk, {}).update(dict.fromkeys(fact.content.split()))
 
-    def acknowledged(self, now_ns: int, fact: Any) -> str:
+    def acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> str:
         """This content is acknowledged. Returns what contradicts it; empty when nothing does."""
         places = self._places.setdefault(fact.chunk, {})
         for offset, extent in _placed(fact.content, fact.offset_bytes):
@@ -159,7 +162,7 @@ class FileModel:
             places[offset] = (now_ns, extent)
         return ""
 
-    def read(self, fact: Any) -> str:
+    def read(self, fact: trace_facts.ChunkRead) -> str:
         """What is wrong with the result of a read; empty when nothing is."""
         part = fact.offset_bytes, fact.end_bytes
         return self.unsent(fact.chunk, fact.content) or self.lacking(fact.chunk, fact.content, *part, fact.began_ns)

@@ -11,9 +11,12 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import blake2b
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from feitian_sim.pangu.invariants.file_system_model import parent
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
 
 _DATASET = "/dataset/"
 _OPEN = -1
@@ -55,7 +58,7 @@ class FileTreeModel:
         self._make("/")
         self.sums[0] = self.sum
 
-    def apply(self, fact: Any) -> str:
+    def apply(self, fact: trace_facts.RecordChosen) -> str:
         """Apply the next record. Returns the rule that it breaks; empty when it breaks none."""
         rules: dict[str, Callable[[Any], str]] = {
             "create": self._create, "directory": self._directory, "delete": self._delete, "rename": self._rename,
@@ -70,14 +73,14 @@ class FileTreeModel:
         self.sums[fact.index] = self.sum
         return wrong
 
-    def _create(self, fact: Any) -> str:
+    def _create(self, fact: trace_facts.RecordChosen) -> str:
         if self._is_taken(fact.path):
             return f"{fact.path} is there already"
         self._make(parent(fact.path))
         self._put(fact.path, [])
         return ""
 
-    def _from_dataset(self, fact: Any) -> str:
+    def _from_dataset(self, fact: trace_facts.RecordChosen) -> str:
         if self._is_taken(fact.other):
             return f"{fact.other} is there already"
         if not fact.other.startswith(_DATASET):
@@ -85,13 +88,13 @@ class FileTreeModel:
             self._put(fact.other, [])
         return ""
 
-    def _directory(self, fact: Any) -> str:
+    def _directory(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path[:-1] in self.files:
             return f"{fact.path[:-1]} is a file"
         self._make(fact.path)
         return ""
 
-    def _delete(self, fact: Any) -> str:
+    def _delete(self, fact: trace_facts.RecordChosen) -> str:
         path = fact.path
         if path.endswith("/"):
             if path not in self.directories or self._has_children(path):
@@ -104,7 +107,7 @@ class FileTreeModel:
         self._release(self._take(path))
         return ""
 
-    def _rename(self, fact: Any) -> str:
+    def _rename(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path not in self.files:
             return f"{fact.path} is no file"
         if self._is_taken(fact.other):
@@ -116,7 +119,7 @@ class FileTreeModel:
             self.chunks[_number(entry)].path = fact.other
         return ""
 
-    def _snapshot(self, fact: Any) -> str:
+    def _snapshot(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path not in self.files:
             return f"{fact.path} is no file"
         if self._is_taken(fact.other):
@@ -134,7 +137,7 @@ class FileTreeModel:
         self._put(fact.other, entries)
         return ""
 
-    def _truncate(self, fact: Any) -> str:
+    def _truncate(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path not in self.files:
             return f"{fact.path} is no file"
         left, kept, entries = fact.number, [], self._take(fact.path)
@@ -149,7 +152,7 @@ class FileTreeModel:
         self._release(entries[len(kept) :])
         return f"{fact.path} is shorter than {fact.number} bytes" if left else ""
 
-    def _add(self, fact: Any) -> str:
+    def _add(self, fact: trace_facts.RecordChosen) -> str:
         if fact.path not in self.files:
             return f"{fact.path} is no file"
         if fact.chunk in self.named:
@@ -160,7 +163,7 @@ class FileTreeModel:
         self._put(fact.path, [*self._take(fact.path), str(fact.chunk)])
         return ""
 
-    def _seal(self, fact: Any) -> str:
+    def _seal(self, fact: trace_facts.RecordChosen) -> str:
         chunk = self.chunks.get(fact.chunk)
         if chunk is None:
             return f"no file has chunk {fact.chunk}"
@@ -169,13 +172,13 @@ class FileTreeModel:
         self._change(fact.chunk, chunk.version, fact.number)
         return ""
 
-    def _blocks(self, fact: Any) -> str:
+    def _blocks(self, fact: trace_facts.RecordChosen) -> str:
         wrong = self._seal(fact)
         if not wrong:
             self.chunks[fact.chunk].has_blocks = True
         return wrong
 
-    def _raise(self, fact: Any) -> str:
+    def _raise(self, fact: trace_facts.RecordChosen) -> str:
         chunk = self.chunks.get(fact.chunk)
         if chunk is None:
             return f"no file has chunk {fact.chunk}"
@@ -186,7 +189,7 @@ class FileTreeModel:
         self._change(fact.chunk, fact.number, chunk.length_bytes)
         return ""
 
-    def _abandon(self, fact: Any) -> str:
+    def _abandon(self, fact: trace_facts.RecordChosen) -> str:
         chunk = self.chunks.get(fact.chunk)
         if chunk is None:
             return ""

@@ -7,10 +7,15 @@ the state of the masters.
 from __future__ import annotations
 
 from collections import Counter
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import facts, trace_facts
+    from feitian_sim.workloads import facts as load_facts
 
 _REMEDY = "add a load of kind write or append"
 
@@ -39,28 +44,28 @@ class NothingAcknowledgedIsLost(Invariant):
         self._unavailable: dict[int, None] = {}
 
     @on("hardware.disk_failed")
-    def _disk(self, now_ns: int, fact: Any) -> None:
+    def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         self._lost[fact.disk] = None
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: Any) -> None:
+    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         # The damaged replica may have been the only one at that moment.
         self._damaged += 1
 
     @on("pangu.chunk_lost")
-    def _given_up(self, now_ns: int, fact: Any) -> None:
+    def _given_up(self, now_ns: int, fact: facts.ChunkLost) -> None:
         self._told += 1
 
     @on("pangu.chunk_unavailable")
-    def _away(self, now_ns: int, fact: Any) -> None:
+    def _away(self, now_ns: int, fact: facts.ChunkUnavailable) -> None:
         self._unavailable[fact.chunk] = None
 
     @on("pangu.chunk_available")
-    def _back(self, now_ns: int, fact: Any) -> None:
+    def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
         self._unavailable.pop(fact.chunk, None)
 
     @on("pangu.promises")
-    def _judge(self, now_ns: int, fact: Any) -> None:
+    def _judge(self, now_ns: int, fact: facts.Promises) -> None:
         self.evaluated += 1
         is_reported = self._told or (self._damaged and self._unavailable)
         if len(self._lost) + self._damaged > self._budget and (is_reported or not fact.lost_bytes):
@@ -82,12 +87,12 @@ class NothingWrongIsRead(Invariant):
     remedy = "add a load of kind read"
 
     @on("pangu.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "read":
             self.evaluated += 1
 
     @on("pangu.wrong_bytes")
-    def _wrong(self, now_ns: int, fact: Any) -> None:
+    def _wrong(self, now_ns: int, fact: facts.WrongBytes) -> None:
         self.broken(now_ns, f"{fact.client} read wrong bytes of chunk {fact.chunk} of {fact.path}")
 
 
@@ -113,21 +118,21 @@ class ReplicasComeBack(Invariant):
         self._found: dict[int, dict[str, None]] = {}
 
     @on("pangu.corruption_found")
-    def _noticed(self, now_ns: int, fact: Any) -> None:
+    def _noticed(self, now_ns: int, fact: facts.CorruptionFound) -> None:
         self._found.setdefault(fact.chunk, {})[fact.server] = None
 
     @on("hardware.disk_damaged")
-    def _damage(self, now_ns: int, fact: Any) -> None:
+    def _damage(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.what.startswith("chunk"):
             self._damaged.update(int(word) for word in fact.what.split() if word.isdigit())
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: Any) -> None:
+    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self._closed_ns[fact.chunk] = now_ns
         self._empty_on[fact.chunk] = [] if fact.length_bytes else fact.servers.split()
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
         if now_ns - self._closed_ns.get(fact.chunk, 0) < self._bound_ns:
             return
         self.evaluated += 1
@@ -165,15 +170,15 @@ class ReplicasStandApart(Invariant):
         self._was_absent: dict[str, None] = {}
 
     @on("pangu.server_dead")
-    def _declared_dead(self, now_ns: int, fact: Any) -> None:
+    def _declared_dead(self, now_ns: int, fact: facts.ServerDead) -> None:
         self._was_absent[fact.server] = None
 
     @on("hardware.machine_crashed", "hardware.machine_switched_on")
-    def _was_down(self, now_ns: int, fact: Any) -> None:
+    def _was_down(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOn) -> None:
         self._was_absent[fact.machine] = None
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
         self.evaluated += 1
         believed = fact.believed.split()
         if len({*believed}) < len(believed):
@@ -199,7 +204,7 @@ class VersionsOnlyGrow(Invariant):
         self._lengths: dict[tuple[str, int, int], int] = {}
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: facts.ReplicaExtended) -> None:
         self.evaluated += 1
         replica = (fact.server, fact.chunk)
         before = self._versions.get(replica, 0)
@@ -222,7 +227,7 @@ class MastersKnowTheTruth(Invariant):
     when: ClassVar[When] = "liveness"
 
     @on("pangu.chunk_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.ChunkTold) -> None:
         self.evaluated += 1
         holders = {*fact.holders.split()}
         wrong = [name for name in fact.believed.split() if name not in holders]
@@ -242,7 +247,7 @@ class RoomIsKept(Invariant):
     remedy = _REMEDY
 
     @on("hardware.disk_use")
-    def _used(self, now_ns: int, fact: Any) -> None:
+    def _used(self, now_ns: int, fact: hardware_facts.DiskUse) -> None:
         self.evaluated += 1
         if not 0 <= fact.used_bytes <= fact.capacity_bytes:
             self.broken(now_ns, f"{fact.machine} stores {fact.used_bytes} of {fact.capacity_bytes} bytes")
@@ -270,7 +275,7 @@ class FilesAreServedAgain(Invariant):
         self._writers: dict[str, str] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op not in ("writer", "finish"):
             return
         if fact.op == "finish" or fact.other:
@@ -279,13 +284,13 @@ class FilesAreServedAgain(Invariant):
             self._writers.pop(fact.path, None)
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         self._recorded[fact.client] = None
         if fact.service == "pangu" and now_ns >= self._from_ns:
             self._begun[fact.client, fact.number] = f"{fact.op} {fact.key} {fact.argument}".strip()
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         what = self._begun.pop((fact.client, fact.number), None)
         if what is None:
             return
@@ -294,7 +299,7 @@ class FilesAreServedAgain(Invariant):
             self.broken(now_ns, f"{what} of {fact.client}, begun in a healthy core, failed: {fact.result}")
 
     @on("pangu.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.start_ns < self._from_ns or fact.op not in _JUDGED or fact.client in self._recorded or not fact.load:
             return
         if fact.op not in ("read", "write") and self._writers.get(fact.path, fact.client) != fact.client:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.models import Refusal
 from feitian_sim.pangu.invariants.file_system_model import FileSystem, parent
@@ -25,7 +26,7 @@ class LinearizableTree(Linearizable):
     model = FileSystem
     operations: ClassVar[Mapping[str, str]] = {op: op for op in _FILES + _DIRECTORIES} | {"list": "names", "read": "size"}
 
-    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """All files of a load are one object, since a rename touches two names and a list touches all."""
         return fact.load, _file_argument(fact, op)
 
@@ -43,7 +44,7 @@ class LinearizableTree(Linearizable):
         return None
 
 
-def _file_argument(fact: Any, op: str) -> Any:
+def _file_argument(fact: protocols.Invoked, op: str) -> Any:
     match op:
         case "names" | "make_directory" | "remove_directory":
             return parent(fact.key)

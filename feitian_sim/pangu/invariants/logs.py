@@ -5,9 +5,12 @@ They compare what writers were told with what readers got, record by record.
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
 
 _LOGS = ("log-history",)
 
@@ -28,7 +31,7 @@ class LogsAreWhole(Invariant):
         self._acknowledged: dict[str, dict[int, tuple[int, str]]] = {}
 
     @on("pangu.log_appended")
-    def _appended(self, now_ns: int, fact: Any) -> None:
+    def _appended(self, now_ns: int, fact: trace_facts.LogRecordAcknowledged) -> None:
         self.evaluated += 1
         known = self._acknowledged.setdefault(fact.path, {})
         if fact.offset_bytes in known:
@@ -39,7 +42,7 @@ class LogsAreWhole(Invariant):
         known[fact.offset_bytes] = now_ns, fact.content
 
     @on("pangu.records_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
         self.evaluated += 1
         records = fact.content.split()
         places, offset_bytes, last = {}, 0, dict[str, int]()
@@ -77,7 +80,7 @@ class SealedLogsStay(Invariant):
         self._contents: dict[str, str] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         # Every master tells each record.
         if fact.index <= self._records:
             return
@@ -92,7 +95,7 @@ class SealedLogsStay(Invariant):
             self._contents.pop(fact.path, None)
 
     @on("pangu.records_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: trace_facts.RecordsRead) -> None:
         if fact.began_ns <= self._sealed_ns.get(fact.path, now_ns):
             return
         self.evaluated += 1

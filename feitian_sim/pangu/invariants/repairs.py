@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.promises import Core
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import facts, stripe_facts, trace_facts
 
 
 class LostCopiesAreReplaced(Invariant):
@@ -29,19 +33,19 @@ class LostCopiesAreReplaced(Invariant):
         self._unavailable: dict[int, None] = {}
 
     @on("pangu.server_dead", "pangu.server_returned", "pangu.master_ready", "pangu.corruption_found")
-    def _changed(self, now_ns: int, fact: Any) -> None:
+    def _changed(self, now_ns: int, fact: Fact) -> None:
         self._changed_ns = max(self._changed_ns, now_ns)
 
     @on("pangu.chunk_closed")
-    def _closed(self, now_ns: int, fact: Any) -> None:
+    def _closed(self, now_ns: int, fact: trace_facts.ChunkClosed) -> None:
         self._closed_ns[fact.chunk] = now_ns
 
     @on("pangu.chunk_unavailable", "pangu.chunk_lost")
-    def _away(self, now_ns: int, fact: Any) -> None:
+    def _away(self, now_ns: int, fact: facts.ChunkUnavailable | facts.ChunkLost) -> None:
         self._unavailable[fact.chunk] = None
 
     @on("pangu.chunk_available")
-    def _back(self, now_ns: int, fact: Any) -> None:
+    def _back(self, now_ns: int, fact: facts.ChunkAvailable) -> None:
         self._unavailable.pop(fact.chunk, None)
 
     def _is_due(self, now_ns: int, since_ns: int, width: int) -> bool:
@@ -49,7 +53,7 @@ class LostCopiesAreReplaced(Invariant):
         return now_ns - max(since_ns, self._changed_ns) >= core.bound_ns and core.is_healthy and core.has_racks(width)
 
     @on("pangu.chunk_told")
-    def _chunk(self, now_ns: int, fact: Any) -> None:
+    def _chunk(self, now_ns: int, fact: facts.ChunkTold) -> None:
         core, holders = self._core, fact.holders.split()
         if self._is_due(now_ns, self._closed_ns.get(fact.chunk, 0), core.replicas) and core.among(fact.believed):
             self.evaluated += 1
@@ -57,7 +61,7 @@ class LostCopiesAreReplaced(Invariant):
                 self.broken(now_ns, f"of the replicas of chunk {fact.chunk} on {fact.holders} only {fact.believed} serve")
 
     @on("pangu.stripe_told")
-    def _stripe(self, now_ns: int, fact: Any) -> None:
+    def _stripe(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         if self._is_due(now_ns, 0, fact.pieces) and not self._unavailable and not fact.missing:
             self.evaluated += 1
             if len(fact.servers.split()) < min(fact.pieces, len(self._core.running("pangu.chunkserver"))):

@@ -5,10 +5,14 @@ Replicas are never compared with each other, so a mistake that all of them share
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.pangu.invariants.file_contents import ReadsAreAsWritten
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.pangu import trace_facts
 
 _PANGU = ("pangu",)
 _KNOWN = "has been known to be damaged"
@@ -35,14 +39,14 @@ class ReplicasHoldThePromise(Invariant):
         self._sealed_bytes: dict[int, int] = {}
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op == "raise":
             self._versions[fact.chunk] = max(fact.number, self._versions.get(fact.chunk, 1))
         elif fact.op == "seal":
             self._sealed_bytes[fact.chunk] = fact.number
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if not fact.is_sound or fact.has_blocks:
             return
         self.evaluated += 1
@@ -79,38 +83,38 @@ class DamageIsNotServed(Invariant):
         self._barred: dict[tuple[str, int], tuple[int, str]] = {}
 
     @on("hardware.disk_damaged")
-    def _hit(self, now_ns: int, fact: Any) -> None:
+    def _hit(self, now_ns: int, fact: hardware_facts.DiskDamaged) -> None:
         if fact.damage == "sector-error" and fact.what.startswith("chunk "):
             replica = fact.disk.rpartition("/")[0], int(fact.what.split()[1])
             self._barred.setdefault(replica, (now_ns, "has had a sector error"))
 
     @on("pangu.damage_noticed")
-    def _noticed(self, now_ns: int, fact: Any) -> None:
+    def _noticed(self, now_ns: int, fact: trace_facts.DamageNoticed) -> None:
         self._barred[fact.server, fact.chunk] = now_ns, _KNOWN
 
     @on("pangu.replica_held")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: trace_facts.ReplicaHeld) -> None:
         if fact.why == "copied":
             self._gone(now_ns, fact)
 
     @on("pangu.replica_dropped")
-    def _gone(self, now_ns: int, fact: Any) -> None:
+    def _gone(self, now_ns: int, fact: trace_facts.ReplicaDropped | trace_facts.ReplicaHeld) -> None:
         self._barred.pop((fact.server, fact.chunk), None)
 
     @on("pangu.replicas_vanished")
-    def _vanished(self, now_ns: int, fact: Any) -> None:
+    def _vanished(self, now_ns: int, fact: trace_facts.ReplicasVanished) -> None:
         for chunk in fact.chunks.split() if self._barred else ():
             self._barred.pop((fact.server, int(chunk)), None)
 
     @on("pangu.report_made")
-    def _reported(self, now_ns: int, fact: Any) -> None:
+    def _reported(self, now_ns: int, fact: trace_facts.ReportMade) -> None:
         for chunk in map(int, fact.chunks.split()) if self._barred else ():
             since_ns, why = self._barred.get((fact.server, chunk), (0, ""))
             if why == _KNOWN:
                 self.broken(now_ns, f"{fact.server} reports chunk {chunk} as good: the replica {why} since {since_ns} ns")
 
     @on("pangu.replica_served")
-    def _served(self, now_ns: int, fact: Any) -> None:
+    def _served(self, now_ns: int, fact: trace_facts.ReplicaServed) -> None:
         self.evaluated += 1
         since_ns, why = self._barred.get((fact.server, fact.chunk), (now_ns, ""))
         if since_ns < fact.read_ns:

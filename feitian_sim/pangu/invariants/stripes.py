@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.invariant import Invariant, When, on
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import facts, stripe_facts, trace_facts
 
 _REMEDY = "chunks must be coded during the run: write whole stripes early"
 
@@ -25,11 +28,11 @@ class ParitiesComeFirst(Invariant):
         self._written: dict[int, None] = {}
 
     @on("pangu.stored", "pangu.clone_stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: facts.ReplicaExtended | trace_facts.CloneStored) -> None:
         self._written[fact.chunk] = None
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op != "stripe":
             return
         self.evaluated += 1
@@ -49,7 +52,7 @@ class StripesDecode(Invariant):
     when: ClassVar[When] = "end"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         if fact.wrong:
             self.broken(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
@@ -66,7 +69,7 @@ class PiecesComeBack(Invariant):
     when: ClassVar[When] = "liveness"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         servers = fact.servers.split()
         if fact.mislisted:

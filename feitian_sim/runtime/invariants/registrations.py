@@ -3,10 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking.invariant import on
 from feitian_sim.checking.promises import Core, Open, Promises
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.runtime import status_facts
+
+
+class _NodeAway(Protocol):
+    """``dayu.node_away``."""
+
+    machine: str
+
+
+class _Installed(Protocol):
+    """``dayu.installed``."""
+
+    machine: str
+    error: str
+
+
+class _NodeBack(Protocol):
+    """``dayu.node_back``."""
+
+    machine: str
 
 
 def _machine_of(address: str) -> str:
@@ -23,10 +46,10 @@ class WorkersRegister(Promises):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        self._workers: dict[str, Any] = {}
+        self._workers: dict[str, status_facts.WorkersStatus] = {}
 
     @on("runtime.workers_status")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
         self._workers[fact.role] = fact
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -61,7 +84,7 @@ class LeadersServe(Promises):
         self._session_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: Any) -> None:
+    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._session_ns[fact.service] = fact.session_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -88,23 +111,23 @@ class NamesLeadToServers(Promises):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        self._names: dict[str, Any] = {}
+        self._names: dict[str, status_facts.NameStatus] = {}
         self._known: dict[str, list[tuple[str, str]]] = {}
         # By machine: the last inspection at which its agent had no session.
         self._missing_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: Any) -> None:
+    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._names[fact.service] = fact
         self._known[fact.service] = [("Nuwa", fact.listed)]
 
     @on("runtime.name_known")
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: status_facts.NameKnown) -> None:
         if fact.machine in self.core.machines:
             self._known[fact.service].append((fact.machine, fact.addresses))
 
     @on("runtime.session_missing")
-    def _missing(self, now_ns: int, fact: Any) -> None:
+    def _missing(self, now_ns: int, fact: status_facts.SessionMissing) -> None:
         self._missing_ns[fact.machine] = now_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -147,16 +170,16 @@ class NodesComeBack(Promises):
         self._away: dict[str, int] = {}
 
     @on("dayu.node_away")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: _NodeAway) -> None:
         self._away[fact.machine] = 0
 
     @on("dayu.installed")
-    def _installed(self, now_ns: int, fact: Any) -> None:
+    def _installed(self, now_ns: int, fact: _Installed) -> None:
         if fact.machine in self._away and not fact.error:
             self._away[fact.machine] += 1
 
     @on("dayu.node_back", "hardware.machine_switched_off")
-    def _back(self, now_ns: int, fact: Any) -> None:
+    def _back(self, now_ns: int, fact: _NodeBack | hardware_facts.MachineSwitchedOff) -> None:
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:

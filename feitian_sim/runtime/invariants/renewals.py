@@ -3,14 +3,68 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar, Protocol
 
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.promises import Core, Open, Promises
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa import facts as nuwa_facts
+    from feitian_sim.runtime import status_facts
 
 _AUTHORITY = "zhongkui.authority"
 #: The deadline of the authority's news, and its first pause.
 _NEWS_NS = 3_000_000_000
+
+
+class _Revoked(Protocol):
+    """``zhongkui.revoked``."""
+
+    subject: str
+
+
+class _Issued(Protocol):
+    """``zhongkui.issued``."""
+
+    subject: str
+
+
+class _RenewalDue(Protocol):
+    """``zhongkui.renewal_due``."""
+
+    machine: str
+    subject: str
+    expires_ns: int
+    retry_ns: int
+
+
+class _NewsHeard(Protocol):
+    """``zhongkui.news_heard``."""
+
+    machine: str
+    version: int
+
+
+class _PartitionUnloaded(Protocol):
+    """``fuxi.partition_unloaded``."""
+
+    app: str
+    worker: int
+    machine: str
+    why: str
+
+
+class _MachineLost(Protocol):
+    """``fuxi.machine_lost``."""
+
+    machine: str
+
+
+class _ServerDead(Protocol):
+    """``pangu.server_dead``."""
+
+    server: str
 
 
 class CapabilitiesAreRenewed(Promises):
@@ -25,21 +79,21 @@ class CapabilitiesAreRenewed(Promises):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        self._due: list[Any] = []
+        self._due: list[_RenewalDue] = []
         self._due_at_ns = 0
         self._revoked: dict[str, None] = {}
 
     @on("zhongkui.revoked")
-    def _barred(self, now_ns: int, fact: Any) -> None:
+    def _barred(self, now_ns: int, fact: _Revoked) -> None:
         self._revoked[fact.subject] = None
 
     @on("zhongkui.issued")
-    def _issued(self, now_ns: int, fact: Any) -> None:
+    def _issued(self, now_ns: int, fact: _Issued) -> None:
         self.evaluated += 1
         self._revoked.pop(fact.subject, None)
 
     @on("zhongkui.renewal_due")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: _RenewalDue) -> None:
         if now_ns != self._due_at_ns:
             self._due, self._due_at_ns = [], now_ns
         self._due.append(fact)
@@ -69,11 +123,11 @@ class NewsArrive(Promises):
         self._known: dict[str, int] = {}
 
     @on("zhongkui.key_rotated", "zhongkui.revoked")
-    def _changed(self, now_ns: int, fact: Any) -> None:
+    def _changed(self, now_ns: int, fact: Fact) -> None:
         self._made_ns.append(now_ns)
 
     @on("zhongkui.news_heard")
-    def _heard(self, now_ns: int, fact: Any) -> None:
+    def _heard(self, now_ns: int, fact: _NewsHeard) -> None:
         self.evaluated += 1
         self._known[fact.machine] = fact.version
 
@@ -105,33 +159,33 @@ class LeasesAreRenewed(Invariant):
         self._calm_ns = core.healed_ns
 
     @on("faults.started", "faults.ended", "dayu.process_stopped", "hardware.machine_switched_off")
-    def _disturbed(self, now_ns: int, fact: Any) -> None:
+    def _disturbed(self, now_ns: int, fact: Fact) -> None:
         self._calm_ns = max(self._calm_ns, now_ns)
 
     @on("run.inspected")
-    def _inspected(self, now_ns: int, fact: Any) -> None:
+    def _inspected(self, now_ns: int, fact: status_facts.Inspected) -> None:
         core = self._core
         if not core.is_healthy or any(one.leader and one.leader not in core.machines for one in core.roles.values()):
             self._calm_ns = now_ns
         self.evaluated += now_ns >= self._calm_ns + core.bound_ns
 
     @on("fuxi.partition_unloaded")
-    def _unloaded(self, now_ns: int, fact: Any) -> None:
+    def _unloaded(self, now_ns: int, fact: _PartitionUnloaded) -> None:
         if fact.why == "lease" and fact.machine in self._core.machines:
             self._expired(now_ns, f"the lease of worker {fact.worker} of {fact.app} on {fact.machine}")
 
     @on("fuxi.machine_lost")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: _MachineLost) -> None:
         if fact.machine in self._core.running("fuxi.tubo"):
             self._expired(now_ns, f"the registration of the Tubo on {fact.machine}")
 
     @on("pangu.server_dead")
-    def _dead(self, now_ns: int, fact: Any) -> None:
+    def _dead(self, now_ns: int, fact: _ServerDead) -> None:
         if fact.server in self._core.running("pangu.chunkserver"):
             self._expired(now_ns, f"the registration of the chunk server on {fact.server}")
 
     @on("nuwa.session_lost")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: nuwa_facts.SessionLost) -> None:
         if fact.why == "expired" and fact.owner.rpartition("@")[2].partition("#")[0] in self._core.machines:
             self._expired(now_ns, f"the session of {fact.owner}")
 

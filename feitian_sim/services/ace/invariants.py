@@ -9,12 +9,15 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Mapping
 from types import SimpleNamespace
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Handler, Invariant, on
 from feitian_sim.checking.liveness import AnsweredAgain, Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.services.ace import facts
 
 _ACE = ("ace",)
 _LOADS = ("web",)
@@ -37,7 +40,7 @@ class WritingPagesRunOnce(Invariant):
         self._begun: dict[str, str] = {}
 
     @on("ace.page_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.PageBegan) -> None:
         if not fact.writes:
             return
         self.evaluated += 1
@@ -62,7 +65,7 @@ class SickInstancesGetNothing(Invariant):
         self._health: dict[tuple[str, str], tuple[bool, int]] = {}
 
     @on("ace.checked")
-    def _checked(self, now_ns: int, fact: Any) -> None:
+    def _checked(self, now_ns: int, fact: facts.HealthChecked) -> None:
         of = fact.router, fact.address
         if of not in self._health:
             self._health[of] = fact.ok, 0
@@ -74,7 +77,7 @@ class SickInstancesGetNothing(Invariant):
         self._health[of] = (fact.ok, 0) if in_a_row >= needed else (is_healthy, in_a_row)
 
     @on("ace.sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
         self.evaluated += 1
         is_healthy, _ = self._health.get((fact.router, fact.address), (False, 0))
         if not is_healthy:
@@ -96,7 +99,7 @@ class ThreadsAreGivenBack(Invariant):
         self._open: Counter[tuple[str, str]] = Counter()
 
     @on("ace.sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: facts.RequestSent) -> None:
         self.evaluated += 1
         self._open[fact.router, fact.address] += 1
         waiting = self._open[fact.router, fact.address]
@@ -105,7 +108,7 @@ class ThreadsAreGivenBack(Invariant):
             self.broken(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
 
     @on("ace.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: facts.RequestReturned) -> None:
         self._open[fact.router, fact.address] -= 1
 
 
@@ -124,15 +127,15 @@ class NothingIsCutOff(Invariant):
         self._open: Counter[str] = Counter()
 
     @on("ace.page_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.PageBegan) -> None:
         self._open[fact.address] += 1
 
     @on("ace.page_over")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: facts.PageOver) -> None:
         self._open[fact.address] -= 1
 
     @on("ace.closed")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
         if self._open[fact.address] > 0 and fact.waited_ns < fact.most_ns:
             self.broken(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages under way")
@@ -152,7 +155,7 @@ class InstancesAreLimited(Invariant):
         self._names: dict[str, None] = {}
 
     @on("ace.instance_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: facts.InstanceOrdered) -> None:
         self.evaluated += 1
         there = self._there.setdefault(fact.application, {})
         there[fact.instance] = None
@@ -163,7 +166,7 @@ class InstancesAreLimited(Invariant):
         self._names[fact.instance] = None
 
     @on("ace.instance_leaving", "ace.instance_still_leaving")
-    def _leaving(self, now_ns: int, fact: Any) -> None:
+    def _leaving(self, now_ns: int, fact: facts.InstanceLeaving | facts.InstanceStillLeaving) -> None:
         self._there.setdefault(fact.application, {}).pop(fact.instance, None)
 
 
@@ -183,20 +186,20 @@ class OldLeavesAfterNewServes(Invariant):
         self._served: dict[str, None] = {}
 
     @on("ace.instance_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: facts.InstanceOrdered | facts.InstanceServing) -> None:
         self._staying.setdefault(fact.application, {})[fact.instance] = fact.version
 
     @on("ace.instance_serving")
-    def _serving(self, now_ns: int, fact: Any) -> None:
+    def _serving(self, now_ns: int, fact: facts.InstanceServing) -> None:
         self._ordered(now_ns, fact)
         self._served[fact.instance] = None
 
     @on("ace.instance_still_leaving")
-    def _gone(self, now_ns: int, fact: Any) -> None:
+    def _gone(self, now_ns: int, fact: facts.InstanceStillLeaving | facts.InstanceLeaving) -> None:
         self._staying.setdefault(fact.application, {}).pop(fact.instance, None)
 
     @on("ace.instance_leaving")
-    def _leaving(self, now_ns: int, fact: Any) -> None:
+    def _leaving(self, now_ns: int, fact: facts.InstanceLeaving) -> None:
         self._gone(now_ns, fact)
         staying = self._staying[fact.application]
         self.evaluated += 1
@@ -219,11 +222,11 @@ class RequestsEndOnce(Invariant):
         self._open: dict[str, int] = {}
 
     @on("ace.asked")
-    def _asked(self, now_ns: int, fact: Any) -> None:
+    def _asked(self, now_ns: int, fact: facts.PageAsked) -> None:
         self._open[fact.request] = fact.until_ns
 
     @on("ace.ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
         self.evaluated += 1
         until_ns = self._open.pop(fact.request, None)
         if until_ns is None:
@@ -254,17 +257,19 @@ class PagesAreServedAgain(AnsweredAgain):
         super().__init__(config, recoverable)
         assert config.liveness is not None
         self._core = dict.fromkeys(config.liveness.core)
+        self._writes: dict[str, bool] = {}
 
     def hears(self) -> Mapping[str, Handler]:
         """The facts of browsers, in place of a history."""
         return {"ace.asked": self._asked, "ace.ended": self._ended}
 
-    def _asked(self, now_ns: int, fact: Any) -> None:
-        self._open[fact.request, 0] = now_ns, fact
+    def _asked(self, now_ns: int, fact: facts.PageAsked) -> None:
+        self._open[fact.request, 0] = now_ns, SimpleNamespace(op=fact.op, key=fact.key)
+        self._writes[fact.request] = fact.writes
 
-    def _ended(self, now_ns: int, fact: Any) -> None:
-        _, asked = self._open[fact.request, 0]
-        if (fact.via and fact.via not in self._core) or (asked.writes and fact.error in _LOST):
+    def _ended(self, now_ns: int, fact: facts.RequestEnded) -> None:
+        writes = self._writes.pop(fact.request)
+        if (fact.via and fact.via not in self._core) or (writes and fact.error in _LOST):
             del self._open[fact.request, 0]
         else:
             outcome = "unknown" if fact.error else "ok"

@@ -9,13 +9,18 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.kernel import Fact
 from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, Write
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.services.ecs import facts
 
 _REMEDY = "add a load of kind ecs-instances whose instances use their disks"
 
@@ -28,6 +33,20 @@ _NEVER = 1 << 62
 _TAKEN = ("fenced", "no-node")
 #: The error of a request that no master has answered in time.
 _TIMEOUT = "RequestTimeout"
+
+
+class _FaultStarted(Protocol):
+    """``faults.started``."""
+
+    fault_kind: str
+    target: str
+
+
+class _FaultEnded(Protocol):
+    """``faults.ended``."""
+
+    fault_kind: str
+    target: str
 
 
 def _instance_of(holder: str) -> str:
@@ -51,7 +70,7 @@ class OneBootRuns(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._there: dict[tuple[str, str, int], Any] = {}
+        self._there: dict[tuple[str, str, int], facts.BootBegan] = {}
         self._pauses: Counter[str] = Counter()
         self._resumed: dict[str, int] = {}
 
@@ -61,11 +80,11 @@ class OneBootRuns(Invariant):
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self._there[fact.host, fact.instance, fact.boot] = fact
         self._judge(now_ns, fact)
 
-    def _judge(self, now_ns: int, fact: Any) -> None:
+    def _judge(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         for other in self.running:
             if other.instance == fact.instance and other is not fact:
@@ -73,24 +92,24 @@ class OneBootRuns(Invariant):
                 self.broken(now_ns, text)
 
     @on("ecs.boot_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.BootEnded) -> None:
         self._there.pop((fact.host, fact.instance, fact.boot), None)
 
     @on("faults.started")
-    def _paused(self, now_ns: int, fact: Any) -> None:
+    def _paused(self, now_ns: int, fact: _FaultStarted) -> None:
         role, _, host = fact.target.partition("@")
         if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
             self._pauses[host] += 1
 
     @on("faults.ended")
-    def _goes_on(self, now_ns: int, fact: Any) -> None:
+    def _goes_on(self, now_ns: int, fact: _FaultEnded) -> None:
         role, _, host = fact.target.partition("@")
         if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
             self._pauses[host] -= 1
             self._resumed[host] = now_ns
 
     @on(*_ACTIVE)
-    def _acted(self, now_ns: int, fact: Any) -> None:
+    def _acted(self, now_ns: int, fact: Fact) -> None:
         for host in [host for host, since_ns in self._resumed.items() if since_ns < now_ns]:
             del self._resumed[host]
             for boot in self.running:
@@ -114,16 +133,16 @@ class OneHostWrites(Invariant):
         self._early: dict[tuple[str, str, int], None] = {}
 
     @on("ecs.disk_opened", "pangu.blocks_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.DiskOpened | pangu_trace_facts.BlocksOpened) -> None:
         self._holders[fact.path] = fact.holder
 
     @on("ecs.disk_sent", "pangu.blocks_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: facts.DiskSent | pangu_trace_facts.BlocksSent) -> None:
         if self._holders.get(fact.path) == fact.holder:
             self._early[fact.path, fact.holder, fact.number] = None
 
     @on("ecs.disk_written", "pangu.blocks_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: facts.DiskWritten | pangu_trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         if self._early.pop((fact.path, fact.holder, fact.number), 0) == 0:
             self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {self._holders.get(fact.path)} had opened it")
@@ -142,15 +161,15 @@ class HostsHoldWhatFits(Invariant):
     def __init__(self, boots: OneBootRuns) -> None:
         super().__init__()
         self._boots = boots
-        self._offers: dict[str, Any] = {}
+        self._offers: dict[str, facts.HostOpened] = {}
 
     @on("ecs.host_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.HostOpened) -> None:
         self._offers[fact.host] = fact
         self._judge_host(now_ns, fact.host)
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self._judge_host(now_ns, fact.host)
         if not fact.group:
             return
@@ -192,12 +211,12 @@ class DisksAreAsWritten(BlocksAreAsWritten):
         return {kind.replace("pangu.blocks", "ecs.disk"): hear for kind, hear in super().hears().items()}
 
     @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: Any) -> None:
+    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
         if fact.snapshot:
             self._copies[fact.disk] = None
 
     @on("pangu.blocks_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: pangu_trace_facts.BlocksRead) -> None:
         if fact.path in self._copies:
             # EC5 judges what it has at first. From then on it is a disk as any other.
             blocks = self.files[fact.path].blocks
@@ -246,37 +265,37 @@ class SnapshotsAreOfOneInstant(Invariant):
         self._crash_ns = -1
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: Fact) -> None:
         self._crash_ns = now_ns
 
     @on("ecs.disk_sent")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: facts.DiskSent) -> None:
         blocks = self._versions.setdefault(fact.path, {})
         version = self._sent[fact.holder, fact.number] = _Version(fact.contents, fact.holder, now_ns)
         blocks.setdefault(fact.first, [_Version("(zeros)")]).append(version)
 
     @on("ecs.disk_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: facts.DiskWritten) -> None:
         self._sent.pop((fact.holder, fact.number)).acknowledged_ns = now_ns
 
     @on("ecs.disk_flushed")
-    def _flushed(self, now_ns: int, fact: Any) -> None:
+    def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
         for versions in self._versions.get(fact.path, {}).values():
             for one in versions:
                 if one.holder == fact.holder and one.acknowledged_ns <= fact.began_ns:
                     one.flushed_ns = min(one.flushed_ns, now_ns)
 
     @on("ecs.snapshot_taken")
-    def _taken(self, now_ns: int, fact: Any) -> None:
+    def _taken(self, now_ns: int, fact: facts.SnapshotTaken) -> None:
         self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, now_ns
 
     @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: Any) -> None:
+    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
         if fact.snapshot in self._snapshots:
             self._copies[fact.disk] = _Copy(*self._snapshots[fact.snapshot])
 
     @on("ecs.disk_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.DiskRead) -> None:
         copy = self._copies.get(fact.path)
         if copy is None or copy.source in self._copies:
             return
@@ -332,14 +351,16 @@ class InstancesRunAgain(InstancesInTime):
         self._heard: dict[str, None] = {}
 
     @on("ecs.instance_wanted")
-    def _asked(self, now_ns: int, fact: Any) -> None:
+    def _asked(self, now_ns: int, fact: facts.InstanceWanted) -> None:
         if fact.runs:
             self._wanted[fact.instance] = now_ns
         else:
             self._wanted.pop(fact.instance, None)
 
     @on(*_ACTIVE)
-    def _acted(self, now_ns: int, fact: Any) -> None:
+    def _acted(
+        self, now_ns: int, fact: facts.DiskOpened | facts.DiskWritten | facts.DiskFlushed | facts.DiskRead
+    ) -> None:
         instance = _instance_of(fact.holder)
         self._heard[instance] = None
         if instance in self._wanted:
@@ -373,12 +394,12 @@ class InstanceRequestsEnd(InstancesInTime):
         self._open: dict[tuple[str, str, int], int] = {}
 
     @on("ecs.operation_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.OperationBegan) -> None:
         key = fact.client, fact.op, now_ns
         self._open[key] = self._open.get(key, 0) + 1
 
     @on("ecs.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         key = fact.client, fact.op, fact.start_ns
         self._open[key] -= 1
         if not self._open[key]:
@@ -416,7 +437,7 @@ class PlacesAreGivenBack(Invariant):
     when: ClassVar[When] = "end"
 
     @on("ecs.host_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.HostTold) -> None:
         self.evaluated += 1
         if fact.placed != fact.needed:
             text = f"{fact.placed} have places on {fact.host}; to run or to move there are {fact.needed or 'none'}"
@@ -438,11 +459,11 @@ class BootsAreInTheLog(Invariant):
         self._recorded: dict[tuple[str, int, str], None] = {}
 
     @on("ecs.instance_recorded")
-    def _kept(self, now_ns: int, fact: Any) -> None:
+    def _kept(self, now_ns: int, fact: facts.InstanceRecorded) -> None:
         self._recorded[fact.instance, fact.boot, fact.host] = None
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         if (fact.instance, fact.boot, fact.host) not in self._recorded:
             self.broken(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")
@@ -458,11 +479,11 @@ class DisksStay(Invariant):
     remedy = _REMEDY
 
     @on("ecs.disk_read", "ecs.disk_written")
-    def _used(self, now_ns: int, fact: Any) -> None:
+    def _used(self, now_ns: int, fact: Fact) -> None:
         self.evaluated += 1
 
     @on("ecs.disk_failed")
-    def _failed(self, now_ns: int, fact: Any) -> None:
+    def _failed(self, now_ns: int, fact: facts.DiskFailed) -> None:
         if fact.code in _TAKEN:
             self.broken(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
 

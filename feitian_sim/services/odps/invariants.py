@@ -12,13 +12,16 @@ import math
 from collections.abc import Iterator
 from functools import cache
 from itertools import product
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel.sql_connection import open_sql_connection
+
+if TYPE_CHECKING:
+    from feitian_sim.services.odps import facts
 
 _REMEDY = "add a load of kind odps-queries whose statements run as jobs and write tables"
 
@@ -95,15 +98,15 @@ class AnswersAreRight(Invariant):
         self._asked: dict[str, tuple[int, str]] = {}
 
     @on("odps.table_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.TableTold) -> None:
         self._states[fact.table] = [(now_ns, _table(fact.columns, fact.text))]
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
         self._asked[fact.query] = now_ns, fact.text
 
     @on("odps.query_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
         """A statement that writes to a table has counted."""
         from sqlglot import exp
 
@@ -124,7 +127,7 @@ class AnswersAreRight(Invariant):
         states.append((now_ns, rows))
 
     @on("odps.rows_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
         from sqlglot import exp
 
         asked_ns, text = self._asked[fact.query]
@@ -182,7 +185,7 @@ class OneOutputCounts(Invariant):
         self._files: dict[str, str] = {}
 
     @on("odps.files_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: facts.FilesCommitted) -> None:
         self.evaluated += 1
         if self._files.setdefault(fact.query, fact.files) != fact.files:
             self.broken(now_ns, f"{fact.query} is committed with {fact.files} after {self._files[fact.query]}")
@@ -205,7 +208,7 @@ class QuotasHold(Invariant):
     remedy = _REMEDY
 
     @on("odps.quota_stands")
-    def _stands(self, now_ns: int, fact: Any) -> None:
+    def _stands(self, now_ns: int, fact: facts.QuotaStands) -> None:
         self.evaluated += 1
         if fact.running > fact.most_queries:
             self.broken(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.most_queries} may")
@@ -234,11 +237,11 @@ class StatementsEnd(Invariant):
         self._open: dict[str, int] = {}
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
         self._open[fact.query] = now_ns
 
     @on("odps.statement")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
         began_ns = self._open.pop(fact.query)
         if began_ns < self._healed_ns + self._bound_ns:
             return

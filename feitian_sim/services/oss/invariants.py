@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
@@ -13,6 +14,10 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Refusal
 from feitian_sim.services.ots.invariants import RowGroup
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.services.oss import facts
 
 #: The folder of Pangu in which OSS keeps the bytes of objects.
 _FOLDER = "/oss/"
@@ -27,7 +32,7 @@ class ObjectsKeepTheirFiles(Invariant):
     claim = "no file is deleted while the index names it as a part of an object"
 
     @on("oss.object_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.ObjectRead) -> None:
         self.evaluated += 1
         if not fact.is_whole:
             self.broken(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
@@ -54,11 +59,11 @@ class DeletedSpaceComesBack(Invariant):
         self._files: dict[str, None] = {}
 
     @on("oss.bucket_preloaded")
-    def _preloaded(self, now_ns: int, fact: Any) -> None:
+    def _preloaded(self, now_ns: int, fact: facts.BucketPreloaded) -> None:
         self._buckets[fact.bucket] = None
 
     @on("oss.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "create-bucket" and fact.error in ("", "BucketAlreadyExists"):
             self._buckets[fact.bucket] = None
         elif fact.op == "delete-bucket" and fact.error in ("", "NoSuchBucket"):
@@ -66,7 +71,7 @@ class DeletedSpaceComesBack(Invariant):
             self._since_ns = max(self._since_ns, now_ns)
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: pangu_trace_facts.RecordChosen) -> None:
         if fact.index <= self._records:
             # Each master takes in each record.
             return
@@ -111,7 +116,7 @@ class LinearizableObjects(Linearizable):
         # Lists under way: for each object that there may be, what the list will say of it.
         self._lists: dict[tuple[str, int], dict[str, Operation]] = {}
 
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
         if fact.service == self.service and fact.op == "list":
             self._lists[fact.client, fact.number] = {
                 name: self.history.invoke(fact.client, f"{fact.load}/{name}", "get", name, now_ns)
@@ -120,7 +125,7 @@ class LinearizableObjects(Linearizable):
         else:
             super()._invoked(now_ns, fact)
 
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
         listed = self._lists.pop((fact.client, fact.number), None)
         if listed is None:
             super()._returned(now_ns, fact)
@@ -132,7 +137,7 @@ class LinearizableObjects(Linearizable):
             else:
                 self.history.fail(operation, now_ns)
 
-    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """Each object is judged for itself."""
         argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
         return f"{fact.load}/{fact.key}", argument

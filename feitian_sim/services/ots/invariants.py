@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, ClassVar
 
+from feitian_sim.checking import protocols
 from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant
@@ -70,7 +71,7 @@ class LinearizableRows(Linearizable):
         "batch": "put",
     }
 
-    def asked(self, fact: Any, op: str) -> tuple[str, Any]:
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
         """The rows of a group are one object, since a scan reads all of them."""
         group, _, row = fact.key.partition("/")
         match op:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar, NamedTuple
+from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple
 
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.history import UNKNOWN, History
@@ -10,6 +10,10 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.linearizability import check_all
 from feitian_sim.checking.liveness import AnsweredAgain
 from feitian_sim.checking.models import Deterministic
+
+if TYPE_CHECKING:
+    from feitian_sim.services.rds import facts
+    from feitian_sim.workloads import facts as load_facts
 
 _REFUSED = "refused"
 
@@ -77,23 +81,23 @@ class SerializableBank(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        self._open: dict[tuple[str, int], tuple[int, Any]] = {}
+        self._open: dict[tuple[str, int], tuple[int, load_facts.Invoked]] = {}
         self._seen: list[_Seen] = []
         self._opened: dict[str, None] = {}
         # Of each restored database: which one it was, and the instant.
         self._restored: dict[str, tuple[str, int]] = {}
 
     @on("rds.restored")
-    def _was_restored(self, now_ns: int, fact: Any) -> None:
+    def _was_restored(self, now_ns: int, fact: facts.Restored) -> None:
         self._restored[fact.database] = (fact.source, fact.at_ns)
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == "rds":
             self._open[fact.client, fact.number] = (now_ns, fact)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         opened = self._open.pop((fact.client, fact.number), None)
         if opened is None or fact.outcome == "fail":
             return
@@ -167,12 +171,12 @@ class MoneyIsConserved(Invariant):
         self._totals: dict[str, int] = {}
 
     @on("history.invoked")
-    def _invoked(self, now_ns: int, fact: Any) -> None:
+    def _invoked(self, now_ns: int, fact: load_facts.Invoked) -> None:
         if fact.service == "rds" and fact.op in ("read", "read-replica"):
             self._asked[fact.client, fact.number] = (fact.load, fact.key)
 
     @on("history.returned")
-    def _returned(self, now_ns: int, fact: Any) -> None:
+    def _returned(self, now_ns: int, fact: load_facts.Returned) -> None:
         asked = self._asked.pop((fact.client, fact.number), None)
         if asked is None or fact.outcome != "ok":
             return
@@ -197,12 +201,12 @@ class CommitsAreKept(Invariant):
         self._last: dict[str, tuple[int, str]] = {}
 
     @on("rds.commit_answered")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
         if fact.lsn > self._last.get(fact.database, (0, ""))[0]:
             self._last[fact.database] = (fact.lsn, fact.member)
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: Any) -> None:
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         lsn, member = self._last.get(fact.database, (0, ""))
         if fact.is_lossy:
             self._last[fact.database] = (min(lsn, fact.lsn), member)
@@ -226,11 +230,11 @@ class OnePrimaryCommits(Invariant):
         self._newest: dict[str, tuple[int, str]] = {}
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: Any) -> None:
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         self._newest[fact.database] = max(self._newest.get(fact.database, (0, "")), (fact.epoch, fact.member))
 
     @on("rds.commit_answered")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: facts.CommitAnswered) -> None:
         self.evaluated += 1
         epoch, member = self._newest[fact.database]
         if fact.epoch < epoch:
@@ -251,11 +255,11 @@ class LogsMatch(Invariant):
         self._inherited: dict[tuple[str, int], int] = {}
 
     @on("rds.primary_ready")
-    def _ready(self, now_ns: int, fact: Any) -> None:
+    def _ready(self, now_ns: int, fact: facts.PrimaryReady) -> None:
         self._inherited[fact.database, fact.epoch] = fact.lsn
 
     @on("rds.following")
-    def _follows(self, now_ns: int, fact: Any) -> None:
+    def _follows(self, now_ns: int, fact: facts.Following) -> None:
         self.evaluated += 1
         inherited = self._inherited.get((fact.database, fact.epoch), fact.lsn)
         if fact.lsn_epoch < fact.epoch and fact.lsn > inherited:

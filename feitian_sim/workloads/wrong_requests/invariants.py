@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+
+if TYPE_CHECKING:
+    from feitian_sim.workloads import facts
+    from feitian_sim.workloads.wrong_requests import facts as wrong_requests_facts
 
 _WRONG = ("wrong-requests",)
 
@@ -21,7 +25,7 @@ class WrongRequestsAreRefused(Invariant):
     claim = "a wrong request is refused with its code, whatever fails"
 
     @on("wrong_requests.answered")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: wrong_requests_facts.WrongRequestAnswered) -> None:
         self.evaluated += 1
         expected = fact.expected.split()
         if fact.code not in expected:
@@ -43,11 +47,11 @@ class RefusalsLeaveNothing(Invariant):
         self._requests: dict[str, list[str]] = {}
 
     @on("wrong_requests.answered")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: wrong_requests_facts.WrongRequestAnswered) -> None:
         self._requests.setdefault(fact.load, []).append(fact.request)
 
     @on("wrong_requests.fixture_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: wrong_requests_facts.FixtureRead) -> None:
         self.evaluated += 1
         if fact.found != fact.made:
             requests = "; ".join(self._requests.get(fact.load, ()))
@@ -90,12 +94,12 @@ class RefusalsCome(EndsInTime):
     claim = "with a healthy core, a wrong request gets its refusal, and right requests after it are served"
 
     @on("wrong_requests.tried")
-    def _tried(self, now_ns: int, fact: Any) -> None:
+    def _tried(self, now_ns: int, fact: wrong_requests_facts.StepTried) -> None:
         began_ns, _ = self._open.get(fact.load, (now_ns, ""))
         self._open[fact.load] = began_ns, f"the step to {fact.step} (last error: {fact.before or 'none'})"
 
     @on("wrong_requests.decided")
-    def _decided(self, now_ns: int, fact: Any) -> None:
+    def _decided(self, now_ns: int, fact: wrong_requests_facts.StepDecided) -> None:
         self.evaluated += 1
         del self._open[fact.load]
 
@@ -109,12 +113,12 @@ class VacatingEnds(EndsInTime):
     claim = "with a healthy core, a host, an agent of databases or a router is vacated when the operator asks for it"
 
     @on("workloads.vacating_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.VacatingBegan) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the order to vacate {fact.role} on {fact.machine}"
 
     @on("workloads.vacating_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.VacatingEnded) -> None:
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
 
 

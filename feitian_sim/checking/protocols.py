@@ -1,0 +1,148 @@
+"""The fields that invariants read of facts from higher layers, whose classes they must not import.
+
+A protocol that only one module outside this package needs is defined in that module.
+"""
+
+from __future__ import annotations
+
+from typing import Protocol
+
+
+class DiskDamaged(Protocol):
+    """``hardware.disk_damaged``."""
+
+    what: str
+
+
+class MachineCrashed(Protocol):
+    """``hardware.machine_crashed``."""
+
+    machine: str
+
+
+class MachineRestarted(Protocol):
+    """``hardware.machine_restarted``."""
+
+    machine: str
+
+
+class ProcessEnded(Protocol):
+    """``hardware.process_ended``."""
+
+    machine: str
+    role: str
+    incarnation: int
+
+
+class ProcessStarted(Protocol):
+    """``hardware.process_started``."""
+
+    machine: str
+    role: str
+
+
+class Invoked(Protocol):
+    """``history.invoked``."""
+
+    service: str
+    load: str
+    client: str
+    number: int
+    key: str
+    op: str
+    argument: str
+
+
+class Returned(Protocol):
+    """``history.returned``."""
+
+    load: str
+    client: str
+    number: int
+    outcome: str
+    result: str
+
+
+class RpcRun(Protocol):
+    """``kuafu.rpc_run``."""
+
+    load: str
+    number: int
+    server: str
+    repeatable: bool
+
+
+class Ordered(Protocol):
+    """``operations.ordered``."""
+
+    action: str
+    machine: str
+
+
+class ChunkAvailable(Protocol):
+    """``pangu.chunk_available``."""
+
+    kind: str
+    chunk: int
+
+
+class ChunkUnavailable(Protocol):
+    """``pangu.chunk_unavailable``."""
+
+    kind: str
+    chunk: int
+
+
+class MasterReady(Protocol):
+    """``pangu.master_ready``."""
+
+    machine: str
+
+
+class ReplicaExtended(Protocol):
+    """``pangu.stored``."""
+
+    server: str
+    chunk: int
+    version: int
+
+
+class MemberBlank(Protocol):
+    """``replog.member_blank``."""
+
+    group: str
+    member: int
+
+
+class GroupFounded(Protocol):
+    """``replog.members``."""
+
+    group: str
+    count: int
+
+
+class MembersChanged(Protocol):
+    """``replog.members_changed``."""
+
+    group: str
+    slot: int
+    members: str
+
+
+class Inspected(Protocol):
+    """``run.inspected``."""
+
+    end_ns: int
+
+
+class RoleStatus(Protocol):
+    """``runtime.role_status``."""
+
+    role: str
+    placed: str
+    installed: str
+    running: str
+    serving: str
+    is_elected: bool
+    leader: str
+    is_quorum: bool
