@@ -34,7 +34,7 @@ def test_handlers_are_annotated_with_their_facts():
     """Handlers are subscribed by kind, so mypy cannot check this."""
     for invariant in known_invariants():
         for kind, handler in invariant.hears().items():
-            if not inspect.ismethod(handler):
+            if kind not in invariant._handlers:  # subscribed by its own hears()
                 continue
             annotation = list(inspect.signature(handler).parameters.values())[1].annotation
             if annotation == "Fact":
