@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from typing import Any
-
+from feitian_sim.checking import protocols
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+from feitian_sim.kernel import simulation as kernel_simulation
 
 
 class TimeNeverGoesBack(Invariant):
     """G1: time."""
 
     id = "G1"
+    name = "sim.monotonic-time"
     needs = ("nuwa-history", "file-history")
     claim = "facts come in order of time"
 
@@ -19,7 +21,7 @@ class TimeNeverGoesBack(Invariant):
         self._last_ns = 0
 
     @on("history.invoked", "history.returned", "nuwa.applied", "pangu.operation")
-    def _next(self, now_ns: int, _: Any) -> None:
+    def _next(self, now_ns: int, _: Fact) -> None:
         self.evaluated += 1
         if now_ns < self._last_ns:
             self.broken(now_ns, f"a fact of {now_ns} ns came after one of {self._last_ns} ns")
@@ -30,11 +32,12 @@ class TimeGoesOn(Invariant):
     """G8: a livelock without any delay would keep a check in one seed for ever."""
 
     id = "G8"
+    name = "sim.no-livelock"
     is_built_on = True
     claim = "no loop of events runs for ever within one instant"
 
     @on("kernel.time_stood_still")
-    def _stood(self, now_ns: int, fact: Any) -> None:
+    def _stood(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
         # Also where only other invariants are asked for: the run could not reach them.
         self.is_judging = True
         self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not go on")
@@ -48,6 +51,7 @@ class DeadIsDead(Invariant):
     """G4: a dead incarnation sends, applies and writes nothing."""
 
     id = "G4"
+    name = "sim.no-effects-after-crash"
     needs = ("nuwa",)
     claim = "a process that has died has no further effect"
 
@@ -58,32 +62,32 @@ class DeadIsDead(Invariant):
         self._machines: dict[tuple[str, int], str] = {}
 
     @on("hardware.process_started")
-    def _started(self, now_ns: int, fact: Any) -> None:
+    def _started(self, now_ns: int, fact: protocols.ProcessStarted) -> None:
         self.evaluated += 1
         if fact.machine in self._down:
             self.broken(now_ns, f"{fact.role} began on {fact.machine}, which is down")
         self._dead.pop((fact.machine, fact.role), None)
 
     @on("hardware.process_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: protocols.ProcessEnded) -> None:
         self._dead[fact.machine, fact.role] = fact.incarnation
 
     @on("hardware.machine_crashed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: protocols.MachineCrashed) -> None:
         self._down[fact.machine] = None
 
     @on("hardware.machine_restarted")
-    def _restarted(self, now_ns: int, fact: Any) -> None:
+    def _restarted(self, now_ns: int, fact: protocols.MachineRestarted) -> None:
         self._down.pop(fact.machine, None)
 
     @on("pangu.master_ready")
-    def _spoke(self, now_ns: int, fact: Any) -> None:
+    def _spoke(self, now_ns: int, fact: protocols.MasterReady) -> None:
         self.evaluated += 1
         if fact.machine in self._down or (fact.machine, "pangu.master") in self._dead:
             self.broken(now_ns, f"a dead master on {fact.machine} began to lead")
 
     @on("pangu.stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: protocols.ReplicaExtended) -> None:
         self.evaluated += 1
         if fact.server in self._down or (fact.server, "pangu.chunkserver") in self._dead:
             self.broken(now_ns, f"a dead chunk server on {fact.server} stored version {fact.version} of {fact.chunk}")
@@ -93,6 +97,7 @@ class EverythingEnds(Invariant):
     """G6: ends of operations."""
 
     id = "G6"
+    name = "sim.operations-end-once"
     needs = ("nuwa-history", "file-history")
     claim = "an operation ends at most once, and its outcome is unknown only after a fault or before Pangu is there"
 
@@ -104,19 +109,19 @@ class EverythingEnds(Invariant):
         self._has_pangu = False
 
     @on("faults.started")
-    def _struck(self, now_ns: int, fact: Any) -> None:
+    def _struck(self, now_ns: int, fact: Fact) -> None:
         self._is_faulty = True
 
     @on("pangu.master_ready")
-    def _led(self, now_ns: int, fact: Any) -> None:
+    def _led(self, now_ns: int, fact: Fact) -> None:
         self._has_pangu = True
 
     @on("history.invoked")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: protocols.Invoked) -> None:
         self._open[fact.client, fact.number] = self._has_pangu or fact.service != "pangu"
 
     @on("history.returned")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: protocols.Returned) -> None:
         self.evaluated += 1
         was_served = self._open.pop((fact.client, fact.number), None)
         if was_served is None:

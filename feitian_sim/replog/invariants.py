@@ -6,19 +6,35 @@ protocol's code, after Lamport ("Paxos made simple", 2001).
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING, Protocol
 
+from feitian_sim.checking import protocols
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.checking.memberships import KnowsMembers, members_in
 
+if TYPE_CHECKING:
+    from feitian_sim.replog import facts
+
 Slot = tuple[str, int]
 Member = tuple[str, int]
+
+
+class _Operation(Protocol):
+    """``nuwa.operation``."""
+
+    owner: str
+    op: str
+    path: str
+    error: str
+    zxid: int
 
 
 class Agreement(Invariant):
     """NW1: agreement."""
 
     id = "NW1"
+    name = "replog.agreement"
     needs = ("nuwa",)
     claim = "one value is chosen for each slot, on all members and at all times"
 
@@ -27,7 +43,7 @@ class Agreement(Invariant):
         self._chosen: dict[Slot, tuple[str, int]] = {}
 
     @on("replog.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.Applied) -> None:
         self.evaluated += 1
         value, member = self._chosen.setdefault((fact.group, fact.slot), (fact.value, fact.member))
         if value != fact.value:
@@ -40,6 +56,7 @@ class PromisesAreKept(Invariant):
     """NW2: across restarts too, unless the disk was lost."""
 
     id = "NW2"
+    name = "replog.monotonic-ballots"
     needs = ("nuwa",)
     claim = "a member's durable ballot never decreases; a slot has one value under one ballot"
 
@@ -49,7 +66,7 @@ class PromisesAreKept(Invariant):
         self._values: dict[tuple[str, int, int, int], str] = {}
 
     @on("replog.promised")
-    def _promised(self, now_ns: int, fact: Any) -> None:
+    def _promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
         self.evaluated += 1
         ballot, before = (fact.number, fact.proposer), self._ballots.get((fact.group, fact.member), (-1, -1))
         if ballot < before:
@@ -57,7 +74,7 @@ class PromisesAreKept(Invariant):
         self._ballots[fact.group, fact.member] = ballot
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: Any) -> None:
+    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         self.evaluated += 1
         key = (fact.group, fact.slot, fact.number, fact.proposer)
         value = self._values.setdefault(key, fact.value)
@@ -65,7 +82,7 @@ class PromisesAreKept(Invariant):
             self.broken(now_ns, f"slot {fact.slot} of {fact.group} is {value} and {fact.value} under one ballot")
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: Any) -> None:
+    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._ballots.pop((fact.group, fact.member), None)
 
 
@@ -73,9 +90,11 @@ class LogsSurviveRestarts(Invariant):
     """NW2R: such a loss breaks agreement only if the others that have the value are away at the next election."""
 
     id = "NW2R"
+    name = "replog.log-survives-restart"
     needs = ("nuwa",)
     after_faults = ("process-kill",)
     claim = "a member that restarts has every slot that it had accepted durably, or it does not vote any more"
+    remedy = "a member of a replicated log must restart: choose the profile swarm or crash-heavy"
 
     def __init__(self) -> None:
         super().__init__()
@@ -84,21 +103,21 @@ class LogsSurviveRestarts(Invariant):
         self._read_to: dict[Member, int] = {}
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: Any) -> None:
+    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         member = fact.group, fact.member
         if fact.slot > self._accepted_to.get(member, 0):
             self._accepted_to[member] = fact.slot
 
     @on("replog.read_again")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.ReadAgain) -> None:
         self._read_to[fact.group, fact.member] = fact.slot
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: Any) -> None:
+    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._accepted_to.pop((fact.group, fact.member), None)
 
     @on("replog.member_recovered")
-    def _recovered(self, now_ns: int, fact: Any) -> None:
+    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
         self.evaluated += 1
         member = fact.group, fact.member
         has, had = max(fact.index, self._read_to.pop(member, 0)), self._accepted_to.get(member, 0)
@@ -110,6 +129,7 @@ class NothingBelowAPromise(Invariant):
     """NW2a: the rule of the acceptor."""
 
     id = "NW2a"
+    name = "replog.no-accept-below-promise"
     needs = ("nuwa",)
     claim = "a member accepts nothing below the ballot that it has durably promised"
 
@@ -120,19 +140,19 @@ class NothingBelowAPromise(Invariant):
         self._learned: dict[tuple[str, int, int], str] = {}
 
     @on("replog.learned")
-    def _learns(self, now_ns: int, fact: Any) -> None:
+    def _learns(self, now_ns: int, fact: facts.LearnedDurable) -> None:
         self._learned[fact.group, fact.member, fact.slot] = fact.value
 
     @on("replog.read_again")
-    def _found(self, now_ns: int, fact: Any) -> None:
+    def _found(self, now_ns: int, fact: facts.ReadAgain) -> None:
         self._held[fact.group, fact.member, fact.slot] = (fact.number, fact.proposer)
 
     @on("replog.promised")
-    def _promised(self, now_ns: int, fact: Any) -> None:
+    def _promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
         self._ballots[fact.group, fact.member] = (fact.number, fact.proposer)
 
     @on("replog.accepted")
-    def _accepted(self, now_ns: int, fact: Any) -> None:
+    def _accepted(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         self.evaluated += 1
         member, slot = (fact.group, fact.member), (fact.group, fact.member, fact.slot)
         ballot = (fact.number, fact.proposer)
@@ -147,7 +167,7 @@ class NothingBelowAPromise(Invariant):
         self._ballots[member] = max(ballot, self._ballots.get(member, ballot))
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: Any) -> None:
+    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._ballots.pop((fact.group, fact.member), None)
 
 
@@ -155,6 +175,7 @@ class OneLeaderPerBallot(Invariant):
     """NW3: one leader per ballot."""
 
     id = "NW3"
+    name = "replog.one-leader-per-ballot"
     needs = ("nuwa",)
     claim = "at most one member leads under a ballot, and the ballots of leaders grow"
 
@@ -163,7 +184,7 @@ class OneLeaderPerBallot(Invariant):
         self._leaders: dict[tuple[str, int], int] = {}
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: Any) -> None:
+    def _elected(self, now_ns: int, fact: facts.LeaderElected) -> None:
         self.evaluated += 1
         leader = self._leaders.setdefault((fact.group, fact.ballot), fact.member)
         if leader != fact.member:
@@ -174,6 +195,7 @@ class AppliedPrefix(Invariant):
     """NW4: members apply the log in order."""
 
     id = "NW4"
+    name = "replog.in-order-apply"
     needs = ("nuwa",)
     claim = "a member applies every slot in order, and none twice in one incarnation"
 
@@ -183,7 +205,7 @@ class AppliedPrefix(Invariant):
         self._groups: dict[str, None] = {}
 
     @on("replog.applied")
-    def _applied(self, now_ns: int, fact: Any) -> None:
+    def _applied(self, now_ns: int, fact: facts.Applied) -> None:
         self.evaluated += 1
         member = (fact.group, fact.member)
         last = self._last.get(member)
@@ -192,15 +214,15 @@ class AppliedPrefix(Invariant):
         self._last[member] = fact.slot
 
     @on("replog.member_recovered")
-    def _recovered(self, now_ns: int, fact: Any) -> None:
+    def _recovered(self, now_ns: int, fact: facts.MemberRecovered) -> None:
         self._last[fact.group, fact.member] = fact.index
 
     @on("replog.member_blank")
-    def _blank(self, now_ns: int, fact: Any) -> None:
+    def _blank(self, now_ns: int, fact: facts.MemberBlank) -> None:
         self._last[fact.group, fact.member] = 0
 
     @on("replog.snapshot_saved")
-    def _snapshot(self, now_ns: int, fact: Any) -> None:
+    def _snapshot(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
         member = (fact.group, fact.member)
         if fact.installed and fact.index > self._last.get(member, 0):
             self._last[member] = fact.index
@@ -210,6 +232,7 @@ class AcknowledgedIsDurable(KnowsMembers):
     """NW5: judged by what the disks hold at the instant of the answer. A disk that was lost meanwhile still counts."""
 
     id = "NW5"
+    name = "replog.acknowledged-writes-durable"
     needs = ("nuwa",)
     claim = "an acknowledged write is on the disks of a majority when the client gets its answer, and stays chosen"
 
@@ -218,18 +241,18 @@ class AcknowledgedIsDurable(KnowsMembers):
         self._holders: dict[Slot, dict[int, None]] = {}
 
     @on("replog.accepted", "replog.learned", "replog.read_again")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: facts.AcceptanceDurable | facts.LearnedDurable | facts.ReadAgain) -> None:
         self._holders.setdefault((fact.group, fact.slot), {})[fact.member] = None
 
     @on("replog.snapshot_saved")
-    def _snapshot(self, now_ns: int, fact: Any) -> None:
+    def _snapshot(self, now_ns: int, fact: facts.SnapshotSaved) -> None:
         # A member with the snapshot holds all slots that the snapshot covers.
         for (group, slot), holders in self._holders.items():
             if group == fact.group and slot <= fact.index:
                 holders[fact.member] = None
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: _Operation) -> None:
         if fact.error or fact.op not in ("create", "put", "delete", "multi"):
             return
         self.evaluated += 1
@@ -246,11 +269,13 @@ class MembersChangeByOne(KnowsMembers):
     """NW14: membership changes."""
 
     id = "NW14"
+    name = "replog.single-member-changes"
     needs = ("members",)
     claim = "consecutive memberships differ by one member, so that their majorities overlap"
+    remedy = "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"
 
     @on("replog.members_changed")
-    def _changed(self, now_ns: int, fact: Any) -> None:
+    def _changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:
         super()._changed(now_ns, fact)
         self.evaluated += 1
         members, known = members_in(fact), self.memberships[fact.group][fact.slot]
@@ -273,6 +298,7 @@ class PromisedBeforeUsed(KnowsMembers):
     """
 
     id = "NW2b"
+    name = "replog.promise-before-use"
     needs = ("nuwa",)
     claim = "a ballot is durably promised by its proposer before other members are asked, and by a majority before use"
 
@@ -282,7 +308,7 @@ class PromisedBeforeUsed(KnowsMembers):
         self._settled: dict[Ballot, None] = {}
 
     @on("replog.promised")
-    def _is_promised(self, now_ns: int, fact: Any) -> None:
+    def _is_promised(self, now_ns: int, fact: facts.PromiseDurable) -> None:
         if not fact.number:
             # This is no ballot.
             return
@@ -293,7 +319,7 @@ class PromisedBeforeUsed(KnowsMembers):
         self._promised.setdefault(ballot, {})[fact.member] = None
 
     @on("replog.accepted")
-    def _is_used(self, now_ns: int, fact: Any) -> None:
+    def _is_used(self, now_ns: int, fact: facts.AcceptanceDurable) -> None:
         ballot = (fact.group, fact.number, fact.proposer)
         if ballot in self._settled:
             return
@@ -312,3 +338,18 @@ class PromisedBeforeUsed(KnowsMembers):
     def _founds(ballot: Ballot) -> bool:
         """Whether it is the ballot of a group's first leader, which all members have promised before the run begins."""
         return ballot[1] == 1
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of all replicated logs."""
+    return [
+        Agreement(),
+        PromisesAreKept(),
+        LogsSurviveRestarts(),
+        NothingBelowAPromise(),
+        PromisedBeforeUsed(),
+        OneLeaderPerBallot(),
+        AppliedPrefix(),
+        AcknowledgedIsDurable(),
+        MembersChangeByOne(),
+    ]

@@ -8,11 +8,15 @@ tolerance.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
 from feitian_sim.fuxi.invariants.jobs import JOBS
 from feitian_sim.fuxi.invariants.resources import vector_of
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.fuxi.job import facts as job_facts
 
 
 def _numbers(text: str) -> tuple[int, ...]:
@@ -68,23 +72,25 @@ class NoFasterThanItsChain(Invariant):
     """FX13: a task begins after the tasks that it waits for, and ends after those that it reads as a stream."""
 
     id = "FX13"
+    name = "fuxi.critical-path-bound"
     needs = JOBS
     is_built_on = True
     claim = "no instance and no job is complete before the longest chain of tasks up to it could be computed"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:
         super().__init__()
         self.jobs: dict[str, JobTimes] = {}
 
     @on("fuxi.task_planned")
-    def _planned(self, now_ns: int, fact: Any) -> None:
+    def _planned(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         job = self.jobs.setdefault(fact.app, JobTimes(now_ns))
         if fact.number not in job.tasks:
             job.numbers[fact.task] = fact.number
             job.tasks[fact.number] = TaskTimes(vector_of(fact.vector), _numbers(fact.after), _numbers(fact.along))
 
     @on("fuxi.instance_drawn")
-    def _drawn(self, now_ns: int, fact: Any) -> None:
+    def _drawn(self, now_ns: int, fact: job_facts.InstanceDrawn) -> None:
         times_ns = self.jobs[fact.app].tasks[fact.task].times_ns
         before_ns = times_ns.setdefault(fact.instance, fact.compute_ns)
         if before_ns != fact.compute_ns:
@@ -94,7 +100,7 @@ class NoFasterThanItsChain(Invariant):
             )
 
     @on("fuxi.instance_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: job_facts.InstanceCommitted) -> None:
         job = self.jobs.get(fact.app)
         if job is None:
             return
@@ -105,7 +111,7 @@ class NoFasterThanItsChain(Invariant):
         self._judge(now_ns, text, now_ns - job.since_ns, least_ns)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self.jobs.get(fact.job)
         if job is not None and fact.ok:
             self.evaluated += 1
@@ -117,7 +123,7 @@ class NoFasterThanItsChain(Invariant):
             self.broken(now_ns, f"{what} {took} after its job began, and its chain takes {least}")
 
     @on("fuxi.app_ended")
-    def _forgotten(self, now_ns: int, fact: Any) -> None:
+    def _forgotten(self, now_ns: int, fact: facts.AppEnded) -> None:
         self.jobs.pop(fact.app, None)
 
 
@@ -125,8 +131,10 @@ class NoFasterThanTheMachines(Invariant):
     """FX14: judged at the end of each job, for every set of ended jobs that began since one of them."""
 
     id = "FX14"
+    name = "fuxi.capacity-bound"
     needs = JOBS
     claim = "no set of jobs is complete before all machines together could have done its work"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self, chains: NoFasterThanItsChain) -> None:
         super().__init__()
@@ -140,11 +148,11 @@ class NoFasterThanTheMachines(Invariant):
         self._ended: list[tuple[int, tuple[int, ...]]] = []
 
     @on("fuxi.machine_offered")
-    def _offered(self, now_ns: int, fact: Any) -> None:
+    def _offered(self, now_ns: int, fact: trace_facts.MachineOffered) -> None:
         self._capacity[fact.machine] = vector_of(fact.vector)
 
     @on("fuxi.task_planned")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: job_facts.TaskPlanned) -> None:
         if fact.app in self._over_already:
             return
         if not self._open:
@@ -153,12 +161,12 @@ class NoFasterThanTheMachines(Invariant):
         self._open[fact.app] = None
 
     @on("fuxi.app_ended")
-    def _closed(self, now_ns: int, fact: Any) -> None:
+    def _closed(self, now_ns: int, fact: facts.AppEnded) -> None:
         self._open.pop(fact.app, None)
         self._over_already.pop(fact.app, None)
 
     @on("fuxi.job_ended")
-    def _over(self, now_ns: int, fact: Any) -> None:
+    def _over(self, now_ns: int, fact: job_facts.JobEnded) -> None:
         job = self._chains.jobs.get(fact.job)
         if job is None or not fact.ok or fact.job not in self._open:
             return
@@ -179,9 +187,3 @@ class NoFasterThanTheMachines(Invariant):
                     text = f"{count} jobs were done within {took_ns / 1e9:.6f} s"
                     least = f"{all_work / most / 1e9:.6f} s" if most else "for ever"
                     self.broken(now_ns, f"{text}, and what they do takes {least} on all machines, in dimension {place}")
-
-
-def bound_invariants() -> list[Invariant]:
-    """Both."""
-    chains = NoFasterThanItsChain()
-    return [chains, NoFasterThanTheMachines(chains)]

@@ -2,34 +2,40 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.fuxi import facts, trace_facts
+    from feitian_sim.hardware import facts as hardware_facts
 
 
 class StoppedWorkersStayAway(Invariant):
     """FX8s: a stop wins against a start, in whichever order they arrive. A machine forgets its stops when it crashes."""
 
     id = "FX8s"
+    name = "fuxi.stopped-workers-stay-stopped"
     needs = ("fuxi",)
     surely_with = ("fuxi-jobs",)
     claim = "no worker is launched or becomes ready after its Tubo has taken the order to stop it"
+    remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:
         super().__init__()
         self._stopped: dict[str, dict[tuple[str, int], int]] = {}
 
     @on("fuxi.worker_ordered")
-    def _ordered(self, now_ns: int, fact: Any) -> None:
+    def _ordered(self, now_ns: int, fact: trace_facts.WorkerOrdered) -> None:
         if fact.to_stop:
             self._stopped.setdefault(fact.machine, {}).setdefault((fact.app, fact.worker), now_ns)
 
     @on("hardware.machine_crashed", "hardware.machine_switched_off")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed | hardware_facts.MachineSwitchedOff) -> None:
         self._stopped.pop(fact.machine, None)
 
     @on("fuxi.process_started", "fuxi.worker_ready")
-    def _runs(self, now_ns: int, fact: Any) -> None:
+    def _runs(self, now_ns: int, fact: facts.ProcessStarted | facts.WorkerReady) -> None:
         if not fact.unit:
             return
         self.evaluated += 1

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, ClassVar
 
-from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.invariant import Invariant, When, on
-from feitian_sim.pangu.invariants.drops import PiecesStay
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import facts, stripe_facts, trace_facts
+
+_REMEDY = "chunks must be coded during the run: write whole stripes early"
 
 _CODED = ("pangu.code",)
 
@@ -15,19 +18,21 @@ class ParitiesComeFirst(Invariant):
     """PG17: the record of a stripe lets the master drop replicas, so the parities must be durable before it."""
 
     id = "PG17"
+    name = "pangu.parity-before-commit"
     needs = _CODED
     claim = "a stripe enters the masters' log only when each of its parities is synced on a disk"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
         self._written: dict[int, None] = {}
 
     @on("pangu.stored", "pangu.clone_stored")
-    def _stored(self, now_ns: int, fact: Any) -> None:
+    def _stored(self, now_ns: int, fact: facts.ReplicaExtended | trace_facts.CloneStored) -> None:
         self._written[fact.chunk] = None
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
         if fact.op != "stripe":
             return
         self.evaluated += 1
@@ -40,12 +45,14 @@ class StripesDecode(Invariant):
     """PG19: a wrong parity shows in no read until it is needed."""
 
     id = "PG19"
+    name = "pangu.stripes-decode"
     needs = _CODED
     claim = "each piece of a stripe that matches its checksum is what the other pieces decode to"
+    remedy = _REMEDY
     when: ClassVar[When] = "end"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         if fact.wrong:
             self.broken(now_ns, f"chunks {fact.wrong} of stripe {fact.stripe} are not what the other pieces decode to")
@@ -55,12 +62,14 @@ class PiecesComeBack(Invariant):
     """PG20: as PG3, PG4 and PG9, for stripes; judged at the end of a run whose core was healed."""
 
     id = "PG20"
+    name = "pangu.stripes-repaired"
     needs = _CODED
     claim = "with a healthy core every stripe has all its pieces again, each on another server, where the master lists it"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     @on("pangu.stripe_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: stripe_facts.StripeTold) -> None:
         self.evaluated += 1
         servers = fact.servers.split()
         if fact.mislisted:
@@ -73,9 +82,3 @@ class PiecesComeBack(Invariant):
             )
         elif len({*servers}) < len(servers):
             self.broken(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")
-
-
-def stripe_invariants(config: CheckConfig) -> list[Invariant]:
-    """The invariants of stripes that apply with this configuration."""
-    found: list[Invariant] = [ParitiesComeFirst(), PiecesStay(), StripesDecode()]
-    return found if config.liveness is None else [*found, PiecesComeBack()]

@@ -3,10 +3,33 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Any
+from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking.invariant import on
 from feitian_sim.checking.promises import Core, Open, Promises
+
+if TYPE_CHECKING:
+    from feitian_sim.hardware import facts as hardware_facts
+    from feitian_sim.runtime import status_facts
+
+
+class _NodeAway(Protocol):
+    """``dayu.node_away``."""
+
+    machine: str
+
+
+class _Installed(Protocol):
+    """``dayu.installed``."""
+
+    machine: str
+    error: str
+
+
+class _NodeBack(Protocol):
+    """``dayu.node_back``."""
+
+    machine: str
 
 
 def _machine_of(address: str) -> str:
@@ -17,15 +40,16 @@ class WorkersRegister(Promises):
     """RG1: chunk servers, Tubos, agents of Shennong and hosts of ECS, as they and their leader see it."""
 
     id = "RG1"
+    name = "runtime.workers-register"
     needs = ("pangu", "fuxi", "shennong")
     claim = "with a healthy core, each worker that runs is registered with its leader, and each dead one is declared dead"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        self._workers: dict[str, Any] = {}
+        self._workers: dict[str, status_facts.WorkersStatus] = {}
 
     @on("runtime.workers_status")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: status_facts.WorkersStatus) -> None:
         self._workers[fact.role] = fact
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -51,6 +75,7 @@ class LeadersServe(Promises):
     """RG2: elections and recoveries end, in each service."""
 
     id = "RG2"
+    name = "runtime.leaders-elected"
     needs = ("nuwa",)
     claim = "with a healthy core, each elected role has a leader that serves, and each member of a log follows it"
 
@@ -59,7 +84,7 @@ class LeadersServe(Promises):
         self._session_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: Any) -> None:
+    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._session_ns[fact.service] = fact.session_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -80,28 +105,29 @@ class NamesLeadToServers(Promises):
     """RG3: NW16 and KF7 for the services of the platform itself."""
 
     id = "RG3"
+    name = "runtime.discovery-accurate"
     needs = ("nuwa",)
     claim = "with a healthy core, the name of a service leads to its servers and no others, in Nuwa and on each machine"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        self._names: dict[str, Any] = {}
+        self._names: dict[str, status_facts.NameStatus] = {}
         self._known: dict[str, list[tuple[str, str]]] = {}
         # By machine: the last inspection at which its agent had no session.
         self._missing_ns: dict[str, int] = {}
 
     @on("runtime.name_status")
-    def _named(self, now_ns: int, fact: Any) -> None:
+    def _named(self, now_ns: int, fact: status_facts.NameStatus) -> None:
         self._names[fact.service] = fact
         self._known[fact.service] = [("Nuwa", fact.listed)]
 
     @on("runtime.name_known")
-    def _resolved(self, now_ns: int, fact: Any) -> None:
+    def _resolved(self, now_ns: int, fact: status_facts.NameKnown) -> None:
         if fact.machine in self.core.machines:
             self._known[fact.service].append((fact.machine, fact.addresses))
 
     @on("runtime.session_missing")
-    def _missing(self, now_ns: int, fact: Any) -> None:
+    def _missing(self, now_ns: int, fact: status_facts.SessionMissing) -> None:
         self._missing_ns[fact.machine] = now_ns
 
     def open(self, now_ns: int) -> Iterator[Open]:
@@ -134,6 +160,7 @@ class NodesComeBack(Promises):
     """DY6: the repair of offline nodes ends; DY1 judges the versions that they run."""
 
     id = "DY6"
+    name = "dayu.offline-nodes-catch-up"
     needs = ("dayu",)
     claim = "with a healthy core, a machine that was away is brought up to date, and Dayu counts it as back"
 
@@ -143,16 +170,16 @@ class NodesComeBack(Promises):
         self._away: dict[str, int] = {}
 
     @on("dayu.node_away")
-    def _lost(self, now_ns: int, fact: Any) -> None:
+    def _lost(self, now_ns: int, fact: _NodeAway) -> None:
         self._away[fact.machine] = 0
 
     @on("dayu.installed")
-    def _installed(self, now_ns: int, fact: Any) -> None:
+    def _installed(self, now_ns: int, fact: _Installed) -> None:
         if fact.machine in self._away and not fact.error:
             self._away[fact.machine] += 1
 
     @on("dayu.node_back", "hardware.machine_switched_off")
-    def _back(self, now_ns: int, fact: Any) -> None:
+    def _back(self, now_ns: int, fact: _NodeBack | hardware_facts.MachineSwitchedOff) -> None:
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:

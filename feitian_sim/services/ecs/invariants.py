@@ -9,12 +9,20 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
+from feitian_sim.kernel import Fact
 from feitian_sim.pangu.invariants.blocks import BlocksAreAsWritten, Write
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.services.ecs import facts
+
+_REMEDY = "add a load of kind ecs-instances whose instances use their disks"
 
 _ECS = ("ecs",)
 _LOADS = ("ecs-instances",)
@@ -25,6 +33,20 @@ _NEVER = 1 << 62
 _TAKEN = ("fenced", "no-node")
 #: The error of a request that no master has answered in time.
 _TIMEOUT = "RequestTimeout"
+
+
+class _FaultStarted(Protocol):
+    """``faults.started``."""
+
+    fault_kind: str
+    target: str
+
+
+class _FaultEnded(Protocol):
+    """``faults.ended``."""
+
+    fault_kind: str
+    target: str
 
 
 def _instance_of(holder: str) -> str:
@@ -39,14 +61,16 @@ class OneBootRuns(Invariant):
     """
 
     id = "EC1"
+    name = "ecs.no-split-brain"
     needs = _ECS
     surely_with = _LOADS
     is_built_on = True
     claim = "at any time at most one boot of an instance runs, on one host"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
-        self._there: dict[tuple[str, str, int], Any] = {}
+        self._there: dict[tuple[str, str, int], facts.BootBegan] = {}
         self._pauses: Counter[str] = Counter()
         self._resumed: dict[str, int] = {}
 
@@ -56,11 +80,11 @@ class OneBootRuns(Invariant):
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self._there[fact.host, fact.instance, fact.boot] = fact
         self._judge(now_ns, fact)
 
-    def _judge(self, now_ns: int, fact: Any) -> None:
+    def _judge(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         for other in self.running:
             if other.instance == fact.instance and other is not fact:
@@ -68,24 +92,24 @@ class OneBootRuns(Invariant):
                 self.broken(now_ns, text)
 
     @on("ecs.boot_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.BootEnded) -> None:
         self._there.pop((fact.host, fact.instance, fact.boot), None)
 
     @on("faults.started")
-    def _paused(self, now_ns: int, fact: Any) -> None:
+    def _paused(self, now_ns: int, fact: _FaultStarted) -> None:
         role, _, host = fact.target.partition("@")
         if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
             self._pauses[host] += 1
 
     @on("faults.ended")
-    def _goes_on(self, now_ns: int, fact: Any) -> None:
+    def _goes_on(self, now_ns: int, fact: _FaultEnded) -> None:
         role, _, host = fact.target.partition("@")
         if (fact.fault_kind, role) == ("process-pause", "ecs.host"):
             self._pauses[host] -= 1
             self._resumed[host] = now_ns
 
     @on(*_ACTIVE)
-    def _acted(self, now_ns: int, fact: Any) -> None:
+    def _acted(self, now_ns: int, fact: Fact) -> None:
         for host in [host for host, since_ns in self._resumed.items() if since_ns < now_ns]:
             del self._resumed[host]
             for boot in self.running:
@@ -97,9 +121,11 @@ class OneHostWrites(Invariant):
     """EC2: judged by the writes of programs, and by those of hosts to the files of disks."""
 
     id = "EC2"
+    name = "ecs.one-disk-writer"
     needs = _ECS
     surely_with = _LOADS
     claim = "only the one that has opened a disk last can write to it"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -107,16 +133,16 @@ class OneHostWrites(Invariant):
         self._early: dict[tuple[str, str, int], None] = {}
 
     @on("ecs.disk_opened", "pangu.blocks_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.DiskOpened | pangu_trace_facts.BlocksOpened) -> None:
         self._holders[fact.path] = fact.holder
 
     @on("ecs.disk_sent", "pangu.blocks_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: facts.DiskSent | pangu_trace_facts.BlocksSent) -> None:
         if self._holders.get(fact.path) == fact.holder:
             self._early[fact.path, fact.holder, fact.number] = None
 
     @on("ecs.disk_written", "pangu.blocks_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: facts.DiskWritten | pangu_trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         if self._early.pop((fact.path, fact.holder, fact.number), 0) == 0:
             self.broken(now_ns, f"{fact.holder} wrote to {fact.path} after {self._holders.get(fact.path)} had opened it")
@@ -126,22 +152,24 @@ class HostsHoldWhatFits(Invariant):
     """EC3: judged by the boots that run."""
 
     id = "EC3"
+    name = "ecs.no-overcommit"
     needs = _ECS
     surely_with = _LOADS
     claim = "the instances on a host never have more than it offers, and those of a group keep its limits"
+    remedy = _REMEDY
 
     def __init__(self, boots: OneBootRuns) -> None:
         super().__init__()
         self._boots = boots
-        self._offers: dict[str, Any] = {}
+        self._offers: dict[str, facts.HostOpened] = {}
 
     @on("ecs.host_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: facts.HostOpened) -> None:
         self._offers[fact.host] = fact
         self._judge_host(now_ns, fact.host)
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self._judge_host(now_ns, fact.host)
         if not fact.group:
             return
@@ -167,10 +195,12 @@ class DisksAreAsWritten(BlocksAreAsWritten):
     """EC4: PG14 for the disks of instances, by what programs read after boots, moves, snapshots and attachments."""
 
     id = "EC4"
+    name = "ecs.disk-reads-match-writes"
     needs = _ECS
     surely_with = _LOADS
     is_built_on = False
     claim = "a block of a disk is the last one written or, after a crash, one that was never flushed"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -181,12 +211,12 @@ class DisksAreAsWritten(BlocksAreAsWritten):
         return {kind.replace("pangu.blocks", "ecs.disk"): hear for kind, hear in super().hears().items()}
 
     @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: Any) -> None:
+    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
         if fact.snapshot:
             self._copies[fact.disk] = None
 
     @on("pangu.blocks_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: pangu_trace_facts.BlocksRead) -> None:
         if fact.path in self._copies:
             # EC5 judges what it has at first. From then on it is a disk as any other.
             blocks = self.files[fact.path].blocks
@@ -220,9 +250,11 @@ class SnapshotsAreOfOneInstant(Invariant):
     """EC5: judged by the first read of each block of a disk that was made from a snapshot."""
 
     id = "EC5"
+    name = "ecs.point-in-time-snapshots"
     needs = _ECS
     surely_with = _LOADS
     claim = "a disk from a snapshot has the blocks that its source had at one instant while the snapshot was made"
+    remedy = "let the ecs-instances load make snapshots, and disks from them"
 
     def __init__(self) -> None:
         super().__init__()
@@ -233,37 +265,37 @@ class SnapshotsAreOfOneInstant(Invariant):
         self._crash_ns = -1
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: Fact) -> None:
         self._crash_ns = now_ns
 
     @on("ecs.disk_sent")
-    def _begun(self, now_ns: int, fact: Any) -> None:
+    def _begun(self, now_ns: int, fact: facts.DiskSent) -> None:
         blocks = self._versions.setdefault(fact.path, {})
         version = self._sent[fact.holder, fact.number] = _Version(fact.contents, fact.holder, now_ns)
         blocks.setdefault(fact.first, [_Version("(zeros)")]).append(version)
 
     @on("ecs.disk_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: facts.DiskWritten) -> None:
         self._sent.pop((fact.holder, fact.number)).acknowledged_ns = now_ns
 
     @on("ecs.disk_flushed")
-    def _flushed(self, now_ns: int, fact: Any) -> None:
+    def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
         for versions in self._versions.get(fact.path, {}).values():
             for one in versions:
                 if one.holder == fact.holder and one.acknowledged_ns <= fact.began_ns:
                     one.flushed_ns = min(one.flushed_ns, now_ns)
 
     @on("ecs.snapshot_taken")
-    def _taken(self, now_ns: int, fact: Any) -> None:
+    def _taken(self, now_ns: int, fact: facts.SnapshotTaken) -> None:
         self._snapshots[fact.snapshot] = fact.disk, fact.start_ns, now_ns
 
     @on("ecs.disk_made")
-    def _made(self, now_ns: int, fact: Any) -> None:
+    def _made(self, now_ns: int, fact: facts.DiskMade) -> None:
         if fact.snapshot in self._snapshots:
             self._copies[fact.disk] = _Copy(*self._snapshots[fact.snapshot])
 
     @on("ecs.disk_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.DiskRead) -> None:
         copy = self._copies.get(fact.path)
         if copy is None or copy.source in self._copies:
             return
@@ -308,7 +340,9 @@ class InstancesRunAgain(InstancesInTime):
     """EC6: judged by what the programs of instances do. One that has never published anything is not judged."""
 
     id = "EC6"
+    name = "ecs.instances-recover"
     claim = "with a healthy core, every instance that is to run does so"
+    remedy = _REMEDY
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
@@ -317,14 +351,16 @@ class InstancesRunAgain(InstancesInTime):
         self._heard: dict[str, None] = {}
 
     @on("ecs.instance_wanted")
-    def _asked(self, now_ns: int, fact: Any) -> None:
+    def _asked(self, now_ns: int, fact: facts.InstanceWanted) -> None:
         if fact.runs:
             self._wanted[fact.instance] = now_ns
         else:
             self._wanted.pop(fact.instance, None)
 
     @on(*_ACTIVE)
-    def _acted(self, now_ns: int, fact: Any) -> None:
+    def _acted(
+        self, now_ns: int, fact: facts.DiskOpened | facts.DiskWritten | facts.DiskFlushed | facts.DiskRead
+    ) -> None:
         instance = _instance_of(fact.holder)
         self._heard[instance] = None
         if instance in self._wanted:
@@ -349,19 +385,21 @@ class InstanceRequestsEnd(InstancesInTime):
     """EC7: judged by the clients of ECS."""
 
     id = "EC7"
+    name = "ecs.requests-finish"
     claim = "with a healthy core, every request for an instance ends: migrations, stops and snapshots too"
+    remedy = _REMEDY
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
         self._open: dict[tuple[str, str, int], int] = {}
 
     @on("ecs.operation_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.OperationBegan) -> None:
         key = fact.client, fact.op, now_ns
         self._open[key] = self._open.get(key, 0) + 1
 
     @on("ecs.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         key = fact.client, fact.op, fact.start_ns
         self._open[key] -= 1
         if not self._open[key]:
@@ -392,12 +430,14 @@ class PlacesAreGivenBack(Invariant):
     """EC8: judged by the books of the active master."""
 
     id = "EC8"
+    name = "ecs.no-allocation-leaks"
     needs = _ECS
     claim = "what an instance takes of a host is given back when it has ended there, or does not come"
+    remedy = _REMEDY
     when: ClassVar[When] = "end"
 
     @on("ecs.host_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.HostTold) -> None:
         self.evaluated += 1
         if fact.placed != fact.needed:
             text = f"{fact.placed} have places on {fact.host}; to run or to move there are {fact.needed or 'none'}"
@@ -408,20 +448,22 @@ class BootsAreInTheLog(Invariant):
     """EC9: judged by what Pangu has acknowledged to the master. The next master knows nothing else."""
 
     id = "EC9"
+    name = "ecs.boots-match-log"
     needs = _ECS
     surely_with = _LOADS
     claim = "an instance runs only as the boot, and on the host, that the master's log has"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
         self._recorded: dict[tuple[str, int, str], None] = {}
 
     @on("ecs.instance_recorded")
-    def _kept(self, now_ns: int, fact: Any) -> None:
+    def _kept(self, now_ns: int, fact: facts.InstanceRecorded) -> None:
         self._recorded[fact.instance, fact.boot, fact.host] = None
 
     @on("ecs.boot_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.BootBegan) -> None:
         self.evaluated += 1
         if (fact.instance, fact.boot, fact.host) not in self._recorded:
             self.broken(now_ns, f"boot {fact.boot} of {fact.instance} runs on {fact.host}, which no log has")
@@ -431,23 +473,25 @@ class DisksStay(Invariant):
     """EC10: judged by the refusals of Pangu. That it does not answer, or is full, is no fault of ECS."""
 
     id = "EC10"
+    name = "ecs.disks-in-use-protected"
     needs = _LOADS
     claim = "nobody opens or deletes the files of a disk that an instance still uses"
+    remedy = _REMEDY
 
     @on("ecs.disk_read", "ecs.disk_written")
-    def _used(self, now_ns: int, fact: Any) -> None:
+    def _used(self, now_ns: int, fact: Fact) -> None:
         self.evaluated += 1
 
     @on("ecs.disk_failed")
-    def _failed(self, now_ns: int, fact: Any) -> None:
+    def _failed(self, now_ns: int, fact: facts.DiskFailed) -> None:
         if fact.code in _TAKEN:
             self.broken(now_ns, f"boot {fact.boot} of {fact.instance} on {fact.host} has lost a disk: {fact.why}")
 
 
-def instance_invariants() -> list[Invariant]:
-    """All that always hold."""
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of ECS."""
     boots = OneBootRuns()
-    return [
+    safety: list[Invariant] = [
         boots,
         OneHostWrites(),
         HostsHoldWhatFits(boots),
@@ -456,4 +500,11 @@ def instance_invariants() -> list[Invariant]:
         PlacesAreGivenBack(),
         BootsAreInTheLog(),
         DisksStay(),
+    ]
+    if context.core is None:
+        return safety
+    return [
+        *safety,
+        InstancesRunAgain(context.config, context.recoverable),
+        InstanceRequestsEnd(context.config, context.recoverable),
     ]

@@ -12,12 +12,18 @@ import math
 from collections.abc import Iterator
 from functools import cache
 from itertools import product
-from typing import Any, ClassVar
+from typing import TYPE_CHECKING, Any, ClassVar
 
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
 from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 from feitian_sim.kernel.sql_connection import open_sql_connection
+
+if TYPE_CHECKING:
+    from feitian_sim.services.odps import facts
+
+_REMEDY = "add a load of kind odps-queries whose statements run as jobs and write tables"
 
 _ODPS = ("odps",)
 #: States of tables that one answer is compared with, at most.
@@ -80,8 +86,10 @@ class AnswersAreRight(Invariant):
     """OD1: judged by the rows that clients have read."""
 
     id = "OD1"
+    name = "odps.correct-results"
     needs = ("odps-queries",)
     claim = "the answer of a query is that of the reference engine, whatever fails while it runs"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
@@ -90,15 +98,15 @@ class AnswersAreRight(Invariant):
         self._asked: dict[str, tuple[int, str]] = {}
 
     @on("odps.table_told")
-    def _told(self, now_ns: int, fact: Any) -> None:
+    def _told(self, now_ns: int, fact: facts.TableTold) -> None:
         self._states[fact.table] = [(now_ns, _table(fact.columns, fact.text))]
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
         self._asked[fact.query] = now_ns, fact.text
 
     @on("odps.query_ended")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
         """A statement that writes to a table has counted."""
         from sqlglot import exp
 
@@ -119,7 +127,7 @@ class AnswersAreRight(Invariant):
         states.append((now_ns, rows))
 
     @on("odps.rows_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.RowsRead) -> None:
         from sqlglot import exp
 
         asked_ns, text = self._asked[fact.query]
@@ -167,15 +175,17 @@ class OneOutputCounts(Invariant):
     """OD2: judged by the files that a query's result consists of."""
 
     id = "OD2"
+    name = "odps.one-attempt-commits"
     needs = _ODPS
     claim = "of each instance that writes the result of a query, the files of one attempt count"
+    remedy = _REMEDY
 
     def __init__(self) -> None:
         super().__init__()
         self._files: dict[str, str] = {}
 
     @on("odps.files_committed")
-    def _committed(self, now_ns: int, fact: Any) -> None:
+    def _committed(self, now_ns: int, fact: facts.FilesCommitted) -> None:
         self.evaluated += 1
         if self._files.setdefault(fact.query, fact.files) != fact.files:
             self.broken(now_ns, f"{fact.query} is committed with {fact.files} after {self._files[fact.query]}")
@@ -192,11 +202,13 @@ class QuotasHold(Invariant):
     """OD3: judged by what the master says of each project."""
 
     id = "OD3"
+    name = "odps.quota-limits"
     needs = _ODPS
     claim = "a project runs no more queries, and has no more bytes in its tables, than its quota"
+    remedy = _REMEDY
 
     @on("odps.quota_stands")
-    def _stands(self, now_ns: int, fact: Any) -> None:
+    def _stands(self, now_ns: int, fact: facts.QuotaStands) -> None:
         self.evaluated += 1
         if fact.running > fact.most_queries:
             self.broken(now_ns, f"{fact.running} queries of {fact.project} run, and {fact.most_queries} may")
@@ -210,8 +222,10 @@ class StatementsEnd(Invariant):
     """OD4: judged by the clients of ODPS."""
 
     id = "OD4"
+    name = "odps.statements-finish"
     needs = ("odps-queries",)
     claim = "with a healthy core, every statement is answered"
+    remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
@@ -223,11 +237,11 @@ class StatementsEnd(Invariant):
         self._open: dict[str, int] = {}
 
     @on("odps.statement_began")
-    def _began(self, now_ns: int, fact: Any) -> None:
+    def _began(self, now_ns: int, fact: facts.StatementBegan) -> None:
         self._open[fact.query] = now_ns
 
     @on("odps.statement")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.StatementEnded) -> None:
         began_ns = self._open.pop(fact.query)
         if began_ns < self._healed_ns + self._bound_ns:
             return
@@ -251,6 +265,9 @@ class StatementsEnd(Invariant):
                 self.broken(now_ns, f"{query} has waited for {waited_s:.1f} s in a healthy core")
 
 
-def query_invariants() -> list[Invariant]:
-    """Those that hold at all times."""
-    return [AnswersAreRight(), OneOutputCounts(), QuotasHold()]
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of ODPS."""
+    safety: list[Invariant] = [AnswersAreRight(), OneOutputCounts(), QuotasHold()]
+    if context.core is None:
+        return safety
+    return [*safety, StatementsEnd(context.config, context.recoverable)]

@@ -2,10 +2,22 @@
 
 from __future__ import annotations
 
-from typing import Any, ClassVar
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, ClassVar
 
+from feitian_sim.checking import protocols
+from feitian_sim.checking.client_histories import Linearizable
 from feitian_sim.checking.config import CheckConfig
+from feitian_sim.checking.context import InvariantContext
+from feitian_sim.checking.history import Operation
 from feitian_sim.checking.invariant import Invariant, When, on
+from feitian_sim.checking.liveness import AnsweredAgain
+from feitian_sim.checking.models import Refusal
+from feitian_sim.services.ots.invariants import RowGroup
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts as pangu_trace_facts
+    from feitian_sim.services.oss import facts
 
 #: The folder of Pangu in which OSS keeps the bytes of objects.
 _FOLDER = "/oss/"
@@ -15,11 +27,12 @@ class ObjectsKeepTheirFiles(Invariant):
     """OS4: to a client this loss looks like any other error of a server, so its history does not show it."""
 
     id = "OS4"
+    name = "oss.no-dangling-objects"
     needs = ("object-history",)
     claim = "no file is deleted while the index names it as a part of an object"
 
     @on("oss.object_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: facts.ObjectRead) -> None:
         self.evaluated += 1
         if not fact.is_whole:
             self.broken(now_ns, f"{fact.key} of {fact.bucket} is in the index, and one of its files is gone")
@@ -29,9 +42,11 @@ class DeletedSpaceComesBack(Invariant):
     """OS3: judged when all buckets are deleted, by the files in the log of Pangu's masters."""
 
     id = "OS3"
+    name = "oss.no-space-leaks"
     needs = ("object-history",)
     surely_with = ("object-deletion",)
     claim = "with a healthy core, no file of OSS is left when all buckets have been deleted for the bound"
+    remedy = "all buckets must be deleted check.converge before the end: set delete_all in every object-history load"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig) -> None:
@@ -44,11 +59,11 @@ class DeletedSpaceComesBack(Invariant):
         self._files: dict[str, None] = {}
 
     @on("oss.bucket_preloaded")
-    def _preloaded(self, now_ns: int, fact: Any) -> None:
+    def _preloaded(self, now_ns: int, fact: facts.BucketPreloaded) -> None:
         self._buckets[fact.bucket] = None
 
     @on("oss.operation")
-    def _ended(self, now_ns: int, fact: Any) -> None:
+    def _ended(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op == "create-bucket" and fact.error in ("", "BucketAlreadyExists"):
             self._buckets[fact.bucket] = None
         elif fact.op == "delete-bucket" and fact.error in ("", "NoSuchBucket"):
@@ -56,7 +71,7 @@ class DeletedSpaceComesBack(Invariant):
             self._since_ns = max(self._since_ns, now_ns)
 
     @on("pangu.record_chosen")
-    def _chosen(self, now_ns: int, fact: Any) -> None:
+    def _chosen(self, now_ns: int, fact: pangu_trace_facts.RecordChosen) -> None:
         if fact.index <= self._records:
             # Each master takes in each record.
             return
@@ -78,3 +93,73 @@ class DeletedSpaceComesBack(Invariant):
         self.evaluated += 1
         if self._files:
             self.broken(now_ns, f"all buckets are deleted, and {', '.join([*self._files][:3])} is still there")
+
+
+class LinearizableObjects(Linearizable):
+    """OS1: linearizability of each object of OSS, also as lists show it."""
+
+    id = "OS1"
+    name = "oss.linearizable"
+    needs = ("object-history",)
+    claim = "each object is linearizable: a write is read and listed at once, whole, or never"
+    service = "oss.objects"
+    model = RowGroup
+    operations: ClassVar[Mapping[str, str]] = {
+        **dict.fromkeys(("get", "part", "head"), "get"),
+        **dict.fromkeys(("put", "upload", "contested", "copy"), "put"),
+        "insert": "insert",
+        "delete": "delete",
+    }
+
+    def __init__(self) -> None:
+        super().__init__()
+        # Lists under way: for each object that there may be, what the list will say of it.
+        self._lists: dict[tuple[str, int], dict[str, Operation]] = {}
+
+    def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
+        if fact.service == self.service and fact.op == "list":
+            self._lists[fact.client, fact.number] = {
+                name: self.history.invoke(fact.client, f"{fact.load}/{name}", "get", name, now_ns)
+                for name in fact.argument.split()
+            }
+        else:
+            super()._invoked(now_ns, fact)
+
+    def _returned(self, now_ns: int, fact: protocols.Returned) -> None:
+        listed = self._lists.pop((fact.client, fact.number), None)
+        if listed is None:
+            super()._returned(now_ns, fact)
+            return
+        there = dict(one.split("=") for one in fact.result.split()) if fact.outcome == "ok" else {}
+        for name, operation in listed.items():
+            if fact.outcome == "ok":
+                self.history.ok(operation, there.get(name), now_ns)
+            else:
+                self.history.fail(operation, now_ns)
+
+    def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
+        """Each object is judged for itself."""
+        argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
+        return f"{fact.load}/{fact.key}", argument
+
+    def answered(self, op: str, text: str) -> Any:
+        """The operation's result."""
+        return Refusal(text[1:]) if text.startswith("!") else text or None
+
+
+class ObjectsAreServedAgain(AnsweredAgain):
+    """OS2: NW15 for the objects of OSS."""
+
+    id = "OS2"
+    name = "oss.available"
+    needs = ("object-history",)
+    claim = "with a healthy core, each operation on objects ends, and its effect is known"
+    service = "oss.objects"
+
+
+def invariants(context: InvariantContext) -> list[Invariant]:
+    """The invariants of OSS."""
+    safety: list[Invariant] = [LinearizableObjects(), ObjectsKeepTheirFiles()]
+    if context.core is None:
+        return safety
+    return [*safety, ObjectsAreServedAgain(context.config, context.recoverable), DeletedSpaceComesBack(context.config)]
