@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from typing import Any
+from typing import Any, Protocol, runtime_checkable
 
 from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import (
@@ -21,13 +21,21 @@ from feitian_sim.fuxi.resources import (
 )
 from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.runtime.lint import KeyPath, Problem, nearest
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, nearest
 
 
-def fuxi_is_possible(draft: Draft) -> Iterator[Problem]:
+@runtime_checkable
+class RunsWorkers(Protocol):
+    """The section of a service that gets its workers from Fuxi."""
+
+    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+        """The resources of one worker: their key path within the section, and the amounts."""
+
+
+def fuxi_is_possible(draft: LintContext) -> Iterator[Problem]:
     """Machines offer resources, and there are enough for the FuxiMasters and for an application master."""
-    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine"), ("pangu",)):
         return
     fuxi = fuxi.in_cluster(cluster)
@@ -47,13 +55,13 @@ def fuxi_is_possible(draft: Draft) -> Iterator[Problem]:
         words = f"{most[0] / MILLICORES:g} cores and {rounded_size(most[1])}"
         message = f"no machine could run an application's master: each offers {words}"
         yield draft.problem(("fuxi", "application_master"), message)
-    if fuxi.packages and draft.scenario.pangu is None:
+    if fuxi.packages and draft.config(PanguConfig) is None:
         yield draft.problem(("fuxi", "packages"), "packages are kept in the file system: add pangu:")
 
 
-def jobs_fit_a_machine(draft: Draft) -> Iterator[Problem]:
+def jobs_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
     """A worker of each task and of each role that the scenario describes fits on a machine."""
-    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.sound(("fuxi",), ("cluster",), ("cluster", "machine")):
         return
     fuxi = fuxi.in_cluster(cluster)
@@ -72,20 +80,17 @@ def jobs_fit_a_machine(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem((*path, "service", "roles", name, "resources", *_key_of(resource)), message)
 
 
-def service_workers(draft: Draft) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
+def service_workers(draft: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
     """The workers that services get from Fuxi: the key of their resources, the service, and the amounts of one."""
-    scenario = draft.scenario
-    if scenario.ots is not None and draft.sound(("ots",)):
-        yield ("ots", "resources"), "ots", scenario.ots.resources.amounts()
-    if scenario.ecs is not None and draft.sound(("ecs",)):
-        yield ("ecs", "hosts", "resources"), "ecs", scenario.ecs.hosts.resources_in(scenario.cluster).amounts()
-    if scenario.odps is not None and draft.sound(("odps",)):
-        yield ("odps", "worker"), "odps", scenario.odps.worker.amounts()
+    for service, section in draft.sections().items():
+        if isinstance(section, RunsWorkers):
+            path, amounts = section.worker_resources(draft.cluster)
+            yield (service, *path), service, amounts
 
 
-def service_workers_fit_a_machine(draft: Draft) -> Iterator[Problem]:
+def service_workers_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
     """A worker of each service fits on a machine."""
-    fuxi, cluster = draft.scenario.fuxi, draft.scenario.cluster
+    fuxi, cluster = draft.config(FuxiConfig), draft.cluster
     if fuxi is None or not draft.sound(("fuxi",), ("cluster",)):
         return
     fuxi = fuxi.in_cluster(cluster)
@@ -127,9 +132,9 @@ def _too_large(asked: Mapping[str, int], there: Sequence[Vector], dimensions: Di
         yield next(iter(asked)), "no kind of machine offers all that a worker needs, though each resource is on some"
 
 
-def packages_are_somewhere(draft: Draft) -> Iterator[Problem]:
+def packages_are_somewhere(draft: LintContext) -> Iterator[Problem]:
     """Each package that workers need is a package of the cell or a file of Pangu."""
-    fuxi = draft.scenario.fuxi
+    fuxi = draft.config(FuxiConfig)
     if fuxi is None or not draft.sound(("fuxi",), ("pangu",)):
         return
     known = f"packages of the cell: {', '.join(fuxi.packages)}" if fuxi.packages else "fuxi.packages has none"
@@ -142,7 +147,7 @@ def packages_are_somewhere(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(where, message)
 
 
-def _packages(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
+def _packages(draft: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
     """Each package that a load's workers need, and where it stands."""
     yield (*path, "package"), getattr(load, "package", "")
     for number, choice in enumerate(getattr(load, "jobs", ())):
@@ -154,7 +159,7 @@ def _packages(draft: Draft, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath,
         yield (*path, "service", "roles", name, "package"), role.package
 
 
-def _written(draft: Draft, number: KeyPath, below: KeyPath) -> KeyPath:
+def _written(draft: LintContext, number: KeyPath, below: KeyPath) -> KeyPath:
     """The key path of a task's resource."""
     return (*_place_of_job(draft, number), *below[:-1], *_key_of(str(below[-1])))
 
@@ -166,7 +171,7 @@ def _key_of(resource: str) -> KeyPath:
     return (resource,) if resource in (*PHYSICAL, GPU) else ("virtual", resource)
 
 
-def _place_of_job(draft: Draft, number: KeyPath) -> KeyPath:
+def _place_of_job(draft: LintContext, number: KeyPath) -> KeyPath:
     """The key path of a job: under ``job``, or the item of the list itself."""
     said: Any = draft.source.data
     for part in number:
@@ -188,3 +193,11 @@ def _too_much(resource: str, amount: int, most: int) -> str:
     if resource in PHYSICAL:
         return f"a worker needs {rounded_size(amount)} of {resource}, and a machine offers {rounded_size(most)}"
     return f"a worker needs {amount} of {resource}, and a machine offers {most}: see fuxi.resources.virtual"
+
+
+ERRORS: tuple[LintRule, ...] = (
+    fuxi_is_possible,
+    jobs_fit_a_machine,
+    service_workers_fit_a_machine,
+    packages_are_somewhere,
+)

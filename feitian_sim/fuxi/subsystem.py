@@ -26,6 +26,7 @@ FUXI = Subsystem(
     name="fuxi",
     config=FuxiConfig,
     description="Resources, jobs and services.",
+    lint="feitian_sim.fuxi.lint:ERRORS",
     build="feitian_sim.fuxi.wiring:FuxiCell",
     needs=("nuwa",),
     roles={

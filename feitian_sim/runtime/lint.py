@@ -1,4 +1,4 @@
-"""Problems of a scenario, each with its place and its remedy.
+"""Problems of a scenario, each with its place and its remedy, and the interface of the lint rules that find them.
 
 A problem reads ``file:line:column: message``, which editors and CI systems understand. Problems of a key from
 the command line read ``--set key: message``.
@@ -7,10 +7,21 @@ the command line read ``--set key: message``.
 from __future__ import annotations
 
 import difflib
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Any, Protocol, TypeVar
 
 from feitian_sim.kernel import ScenarioError
+
+if TYPE_CHECKING:
+    from pathlib import Path
+
+    from pydantic import BaseModel
+
+    from feitian_sim.hardware.config import ClusterConfig
+    from feitian_sim.kuafu.config import KuafuConfig
+
+_Config = TypeVar("_Config")
 
 #: Keys and list indices from the top of a scenario down to one value.
 KeyPath = tuple[str | int, ...]
@@ -51,6 +62,61 @@ class ScenarioProblems(ScenarioError):
         self.unchecked = unchecked
         self.problems: tuple[Problem, ...] = in_order(problems)
         super().__init__("\n".join(str(problem) for problem in self.problems))
+
+
+class SourceMap(Protocol):
+    """The scenario as it is written: its plain data, and the position of each value."""
+
+    data: Any
+    values: dict[KeyPath, Position]
+
+    def value(self, path: KeyPath) -> Position:
+        """The position of the value at ``path``."""
+
+
+class LintContext(Protocol):
+    """What the lint rules of a subsystem can read: the scenario without the keys that have errors."""
+
+    @property
+    def source(self) -> SourceMap:
+        """The scenario as it is written."""
+
+    @property
+    def cluster(self) -> ClusterConfig:
+        """The section ``cluster``."""
+
+    @property
+    def kuafu(self) -> KuafuConfig:
+        """The section ``kuafu``."""
+
+    @property
+    def duration(self) -> int:
+        """The duration of a run, in nanoseconds."""
+
+    def config(self, model: type[_Config]) -> _Config | None:
+        """The section of this type; None if the scenario has none."""
+
+    def sections(self) -> Mapping[str, Any]:
+        """The sections of subsystems that are present and have no errors, by name."""
+
+    def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
+        """Every model in the scenario, at any depth, with its key path."""
+
+    def items(self, section: str) -> list[tuple[KeyPath, Any]]:
+        """The items of a list section, such as ``load``, each with its key path."""
+
+    def sound(self, *paths: KeyPath) -> bool:
+        """Whether there is no error at, above or below any of ``paths``. A rule must check this for what it reads."""
+
+    def data_file(self, name: str) -> Path:
+        """The path of a data file. Raises ScenarioError if it is missing."""
+
+    def problem(self, path: KeyPath, message: str, *, at_key: bool = False) -> Problem:
+        """A problem of the value (or the key) at ``path``."""
+
+
+#: A lint rule. It runs for every scenario, also for one without the section of its subsystem.
+LintRule = Callable[[LintContext], Iterable[Problem]]
 
 
 def in_order(problems: Iterable[Problem]) -> tuple[Problem, ...]:

@@ -125,6 +125,11 @@ class Subsystem:
     description: str
     #: Builds its cell: called with a :class:`~feitian_sim.runtime.cell_context.CellContext` and the configuration.
     build: Reference
+    #: Where its lint rules are, as ``"module:name"`` of a tuple of :data:`~feitian_sim.runtime.lint.LintRule`. The
+    #: problems that they find reject the scenario.
+    lint: str | None = None
+    #: As ``lint``, for rules that only warn. They run when the scenario has no errors.
+    warnings: str | None = None
     #: Subsystems that must be in the scenario too. They are built before this one. One that it only uses where it is
     #: there stands before it in the table.
     needs: tuple[str, ...] = ()

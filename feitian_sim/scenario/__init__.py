@@ -1,15 +1,15 @@
 """Scenario: from a YAML file to a typed, checked experiment, and from that to a wired platform.
 
-A file goes through these steps, each a module:
 
-1. :mod:`.source` reads YAML within bounds; :mod:`.yaml_nodes` keeps the position of every key and value.
-2. :mod:`.extends` merges the file that this one extends, :mod:`.overrides` what ``--set`` says.
-3. :mod:`.model` is the whole scenario as a pydantic model, with the keys of the table :mod:`.subsystems`;
-   :mod:`.validation_errors` turns its errors into problems with file, line, column, what was found, what is allowed and
-   the nearest name.
-4. :mod:`.partial_scenario` keeps what can be understood although other parts are wrong, so that :mod:`.checks` (between
-   parts), :mod:`.custom_parts` (``file.py:Class``) and the rest report in one go. All problems are shown at once.
-5. :mod:`.wiring` builds a :class:`Platform` from what :func:`load` returns.
+A file goes through these steps:
+
+1. :mod:`.source` reads YAML within bounds, keeps the position of every key and value, and merges ``extends`` and
+   ``--set``.
+2. :mod:`.model` is the whole scenario as a pydantic model, with the keys of the table :mod:`.subsystems`.
+3. :mod:`.partial_scenario` keeps the valid parts of a scenario that has errors, so that all problems are reported at once.
+4. :mod:`.lint` applies the rules that span several systems, and those that each subsystem declares in its ``lint.py``.
+   :mod:`.custom_parts` checks the user's classes (``file.py:Class``).
+5. :mod:`.platform` builds a :class:`Platform` from what :func:`load` returns.
 
 Besides: :mod:`.resolved` writes everything out and names it by a hash, :mod:`.schema` serves editors,
 :mod:`.explain` people, :mod:`.expectations` the exit code, :mod:`.metrics` is the library of all metrics.

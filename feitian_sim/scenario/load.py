@@ -22,7 +22,7 @@ from feitian_sim.scenario.custom_load_code import named_by_loads
 from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.expectations import Expectation, parse_expectation
 from feitian_sim.scenario.inputs import data_file_names, input_hashes
-from feitian_sim.scenario.lint.rules import CHECKS, WARNINGS, files_are_there
+from feitian_sim.scenario.lint.rules import errors_of, warnings_of
 from feitian_sim.scenario.metrics import MetricTable, library
 from feitian_sim.scenario.model import Scenario, scenario_model
 from feitian_sim.scenario.partial_scenario import Draft, draft_of
@@ -33,7 +33,6 @@ from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
-from feitian_sim.services.odps.lint import statements_compile
 from feitian_sim.trust import Trust, trust_level
 
 #: Where published traces lie beside a checkout.
@@ -210,6 +209,7 @@ def _checked(
     folders = data_dirs(data)
     draft, found = draft_of(source, model)
     if draft is not None:
+        draft = replace(draft, base_dir=base_dir, data_dirs=folders)
         draft, listed = _with_listed_machines(draft, base_dir, folders)
         found += listed
     # A value that could not be read as YAML has its problem already.
@@ -218,8 +218,7 @@ def _checked(
     own: tuple[OwnPart, ...] = ()
     unchecked: tuple[Problem, ...] = ()
     if draft is not None:
-        for check in CHECKS:
-            problems += check(draft)
+        problems += errors_of(draft)
         named = [*own_parts.named_by_parts(draft), *named_by_loads(draft, base_dir, folders)]
         own, wrong = own_parts.find(draft, base_dir, named)
         problems += [*wrong, *_forbidden_files(draft, base_dir, folders)]
@@ -233,7 +232,7 @@ def _checked(
         path=path,
         base_dir=base_dir,
         data_dirs=folders,
-        warnings=_warnings(draft, base_dir, folders),
+        warnings=in_order(warnings_of(draft)),
         unchecked=unchecked,
         policies=own,
         data=source.data,
@@ -266,9 +265,3 @@ def _with_listed_machines(draft: Draft, base_dir: Path, folders: tuple[Path, ...
         key = ("cluster", "machine_list")
         return replace(draft, unsound=draft.unsound | {key[:1]}), [draft.problem(key, str(error))]
     return draft, []
-
-
-def _warnings(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> tuple[Problem, ...]:
-    found = [problem for check in WARNINGS for problem in check(draft)]
-    found += statements_compile(draft, base_dir, folders)
-    return in_order([*found, *files_are_there(draft, base_dir, folders)])

@@ -9,18 +9,25 @@ from __future__ import annotations
 
 import copy
 import itertools
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import Any
+from pathlib import Path
+from typing import Any, TypeVar
 
-from pydantic import ValidationError
+from pydantic import BaseModel, ValidationError
 from pydantic_core import ErrorDetails
 
+from feitian_sim.hardware.config import ClusterConfig
+from feitian_sim.kernel.data_files import find_data_file
+from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.runtime.lint import KeyPath, Problem, dotted
+from feitian_sim.runtime.option_lint import models_in
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.source.schema_walk import locate
 from feitian_sim.scenario.source.validation_errors import odd_values, problems_of
 from feitian_sim.scenario.source.yaml_nodes import Source
+
+_Config = TypeVar("_Config")
 
 #: Lists of which only the wrong items are left out.
 _LISTS = ("load", "faults", "operations", "expect")
@@ -34,13 +41,50 @@ _STAND_INS: Mapping[str, Any] = {
 
 @dataclass(frozen=True, slots=True)
 class Draft:
-    """A scenario with the positions of its source, and the keys that were left out because they are wrong."""
+    """A scenario with the positions of its source, and the keys that were left out because they are wrong.
+
+    Implements :class:`~feitian_sim.runtime.lint.LintContext` for the rules of subsystems.
+    """
 
     scenario: Scenario
     source: Source
     unsound: frozenset[KeyPath] = frozenset()
     #: For each list section the indices of the source that its items have.
     indices: Mapping[str, Sequence[int]] = field(default_factory=dict)
+    #: The folders in which its data files are searched for.
+    base_dir: Path = Path()
+    data_dirs: Sequence[Path] = ()
+
+    @property
+    def cluster(self) -> ClusterConfig:
+        """The section ``cluster``."""
+        return self.scenario.cluster
+
+    @property
+    def kuafu(self) -> KuafuConfig:
+        """The section ``kuafu``."""
+        return self.scenario.kuafu
+
+    @property
+    def duration(self) -> int:
+        """The duration of a run, in nanoseconds."""
+        return self.scenario.duration
+
+    def config(self, model: type[_Config]) -> _Config | None:
+        """The section of this type; None if the scenario has none."""
+        return next((section for section in vars(self.scenario).values() if type(section) is model), None)
+
+    def sections(self) -> Mapping[str, Any]:
+        """The sections of subsystems that are present and have no errors, by name."""
+        return {name: section for name, section in self.scenario.configured().items() if self.sound((name,))}
+
+    def models(self) -> Iterator[tuple[KeyPath, BaseModel]]:
+        """Every model in the scenario, at any depth, with its key path."""
+        return models_in(self.scenario)
+
+    def data_file(self, name: str) -> Path:
+        """The path of a data file. Raises ScenarioError if it is missing."""
+        return find_data_file(name, self.base_dir, self.data_dirs)
 
     def sound(self, *paths: KeyPath) -> bool:
         """Whether nothing at, above or below any of ``paths`` was left out."""

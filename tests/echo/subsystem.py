@@ -11,6 +11,7 @@ ECHO = Subsystem(
     name="echo",  # the key in the scenario, and the prefix of roles, facts and metrics
     config=EchoConfig,
     description="A service that returns what it is sent.",
+    lint="echo.lint:ERRORS",  # what they find rejects the scenario; `warnings=` only warns
     needs=("nuwa",),  # built before this one; Nuwa need not be in the scenario
     roles={"echo.server": one_per_rack("servers", place=0)},  # faults can name the role; `servers` is a key of EchoConfig
     metrics=METRICS,

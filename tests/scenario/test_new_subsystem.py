@@ -61,6 +61,11 @@ def test_its_leader_is_replaced_and_its_invariant_judged() -> None:
     assert platform.checker.evaluated["EC1"] == ran.metrics["echo.answers_count"]
 
 
+def test_its_lint_rule_rejects_a_scenario() -> None:
+    with pytest.raises(ScenarioError, match="scenario:4:17: 7 servers need as many machines; there are 6"):
+        load_text(SCENARIO.replace("session: 2s", "servers: 7"), subsystems=TABLE)
+
+
 def test_unknown_keys_and_missing_subsystems_are_refused_at_their_place() -> None:
     with pytest.raises(ScenarioError, match=r"scenario:4:8: unknown key 'sesion'.*did you mean 'session'"):
         load_text(SCENARIO.replace("session", "sesion"), subsystems=TABLE)

@@ -13,7 +13,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.runtime.lint import dotted
-from feitian_sim.scenario.changed_keys import changed_keys
+from feitian_sim.runtime.option_lint import changed_keys
 from feitian_sim.scenario.lint.ineffective_options import builtin_rebalancer
 from feitian_sim.scenario.model import Scenario
 

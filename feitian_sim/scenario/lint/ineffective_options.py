@@ -1,16 +1,13 @@
 """Warnings for options that are accepted but have no effect in the rest of the scenario (DESIGN rule 8).
 
-:data:`RULES` lists the combinations. A key gets a warning only if its value differs from the default. The keys that the
+:data:`RULES` lists the combinations; those of a tenant service are in its ``lint.py``.
+A key gets a warning only if its value differs from the default. The keys that the
 batched model ignores are in :mod:`.batched_limits`, because ``feitian durability`` uses that model for any scenario.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from dataclasses import dataclass
-from typing import Any
-
-from pydantic import BaseModel
+from collections.abc import Iterator
 
 from feitian_sim.faults.power import ClusterBrownout, RackPowerLoss
 from feitian_sim.fuxi.config.jobs import BlacklistConfig
@@ -27,16 +24,11 @@ from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.pangu.config import PanguConfig, RepairConfig
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer, rebalancer_from
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted
+from feitian_sim.runtime.lint import Problem
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.packages.config import SpreadConfig
-from feitian_sim.scenario.changed_keys import changed_keys, models_in
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.services.ecs.config import EcsConfig
-from feitian_sim.services.ecs.loads.config import InstancesLoad
-from feitian_sim.services.ots.loads.config import YcsbLoad
-from feitian_sim.services.rds.config import DatabaseConfig
-from feitian_sim.services.rds.loads.config import RdsOltpLoad
 from feitian_sim.workloads.config import KINDS, AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
@@ -48,18 +40,6 @@ from feitian_sim.workloads.traces import FORMATS
 #: Share of the disks' read bandwidth above which the cost of scrubbing matters. A full 2 TB disk that is scrubbed in the
 #: default 14 days spends about 1 %.
 _SCRUB_SHARE = 0.05
-
-
-@dataclass(frozen=True, slots=True)
-class Rule:
-    """The ``keys`` of every ``model`` in a scenario have no effect while ``applies(instance, scenario)`` is true."""
-
-    model: type[BaseModel]
-    #: Dotted field names, separated by spaces.
-    keys: str
-    applies: Callable[[Any, Scenario], object]
-    #: Completes the sentence "KEY has no effect ...".
-    reason: str
 
 
 def _operations(load: object) -> set[str] | None:
@@ -113,16 +93,12 @@ def _reads_a_single_file(load: ReadLoad, scenario: Scenario) -> bool:
     return dataset is not None and dataset.file_size.quantile(0.001) >= dataset.bytes
 
 
-def _only_packs_instances(_: EcsConfig, scenario: Scenario) -> bool:
-    return scenario.load_kinds == ("instance-packing",) and scenario.rds is None and scenario.ace is None
-
-
 def _has_no_classes(scenario: Scenario) -> bool:
     return scenario.cluster.sharing is not None and not scenario.cluster.sharing.classes
 
 
 # fmt: off
-RULES: tuple[Rule, ...] = (
+RULES: tuple[Rule[Scenario], ...] = (
     # Hardware and RPC
     Rule(SharingConfig, "online normal background", lambda sharing, _: not sharing.classes,
          "while cluster.sharing.classes is false: all weights are equal"),
@@ -207,16 +183,7 @@ RULES: tuple[Rule, ...] = (
          "on this format, which does not have the durations of whole tasks"),
     Rule(FuxiServiceLoad, "popularity", lambda load, _: load.service.partitions.count == 1,
          "with one initial partition, because it ranks partitions and not keys: raise service.partitions.count"),
-    Rule(YcsbLoad, "minscanlength maxscanlength",
-         lambda load, _: load.file is None and not load.properties({}).scanproportion, "while scanproportion is 0"),
-    Rule(YcsbLoad, "workload", lambda load, _: load.is_other_workload,
-         "when the proportions beside it are those of another core workload: remove them"),
-    Rule(InstancesLoad, "cores_busy memory_write working_set disk_writes", lambda load, _: load.program != "load",
-         "unless program is load"),
-    Rule(InstancesLoad, "change_every", lambda load, _: not any(load.changes.model_dump().values()),
-         "while all weights under changes are 0"),
-    Rule(RdsOltpLoad, "terminal_waits", lambda load, _: load.arrival is not None, "on an open load"),
-    # Fuxi and services
+    # Fuxi
     Rule(ScheduleConfig, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
     Rule(ScheduleConfig, "reclaim_every", lambda schedule, _: not schedule.reclaims or schedule.fairness == "fifo",
          "while reclaims is false or fairness is fifo: no workers are reclaimed"),
@@ -231,12 +198,6 @@ RULES: tuple[Rule, ...] = (
          "with kind: leave-alone"),
     Rule(SpreadConfig, "uploads seeds", lambda spread, _: not spread.peers,
          "while peers is false: each machine reads the whole package from the source"),
-    Rule(EcsConfig, "placement hosts.oversubscription", _only_packs_instances,
-         "on a load of kind instance-packing: set the load's own policy and oversubscription"),
-    Rule(DatabaseConfig, "cores memory", lambda database, _: database.flavour is not None,
-         "when flavour is set, which gives the size of the members"),
-    Rule(DatabaseConfig, "when_standby_silent allow_data_loss", lambda database, _: not database.standby,
-         "while standby is false"),
     # Faults
     Rule(RackPowerLoss, "replace_after", lambda fault, _: not fault.not_returning,
          "while not_returning is 0: every machine comes back with the power"),
@@ -247,12 +208,9 @@ RULES: tuple[Rule, ...] = (
 
 def options_have_an_effect(draft: Draft) -> Iterator[Problem]:
     """Warning: a key differs from its default, but the rest of the scenario makes it ineffective."""
-    scenario = draft.scenario
-    for path, model in _models(scenario):
-        for rule in RULES:
-            if rule.model in type(model).__mro__ and rule.applies(model, scenario):
-                for changed in [(*path, *below) for key in rule.keys.split() for below in changed_keys(model, key)]:
-                    yield draft.problem(changed, f"{dotted(changed)} has no effect {rule.reason}")
+    pangu = draft.scenario.pangu
+    rebalancer = builtin_rebalancer(pangu) if pangu is not None else None
+    return ineffective_keys(draft, RULES, draft.scenario, models_in(rebalancer, ("pangu", "rebalance")))
 
 
 def replicas_are_not_overridden(draft: Draft) -> Iterator[Problem]:
@@ -270,9 +228,3 @@ def builtin_rebalancer(pangu: PanguConfig) -> Rebalancer | None:
     """The rebalancer with its options; None if it is a user's own class."""
     kind = pangu.rebalance if isinstance(pangu.rebalance, str) else pangu.rebalance.get("kind")
     return rebalancer_from(pangu.rebalance) if kind in REBALANCERS else None
-
-
-def _models(scenario: Scenario) -> Iterator[tuple[KeyPath, BaseModel]]:
-    yield from models_in(scenario)
-    if scenario.pangu is not None:
-        yield from models_in(builtin_rebalancer(scenario.pangu), ("pangu", "rebalance"))

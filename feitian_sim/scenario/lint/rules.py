@@ -7,17 +7,10 @@ probably not meant.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from pathlib import Path
 
 from feitian_sim.faults.fault import Fault
 from feitian_sim.faults.targets import check_target
 from feitian_sim.faults.traces import check_trace
-from feitian_sim.fuxi.lint import (
-    fuxi_is_possible,
-    jobs_fit_a_machine,
-    packages_are_somewhere,
-    service_workers_fit_a_machine,
-)
 from feitian_sim.hardware.inventory import matches
 from feitian_sim.kernel.metric import Metric, kind_of
 from feitian_sim.kernel.units import format_duration, rounded_size
@@ -26,7 +19,8 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad
 from feitian_sim.pangu.survey.capacity import low_fill_warning
-from feitian_sim.runtime.lint import KeyPath, Problem, shortened
+from feitian_sim.runtime.lint import KeyPath, LintRule, Problem, shortened
+from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario.expectations import parse_expectation
 from feitian_sim.scenario.lint.alarms import ALARM_CHECKS
 from feitian_sim.scenario.lint.batched_limits import chunk_count
@@ -54,23 +48,6 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
-from feitian_sim.services.ace.lint import (
-    applications_are_possible,
-    loads_have_applications,
-    releases_begin_in_time,
-    releases_get_requests,
-)
-from feitian_sim.services.ecs.lint import (
-    hosts_are_machines,
-    images_fit_on_disks,
-    instances_are_possible,
-    instances_have_quota_and_room,
-    service_instances_fit_a_host,
-)
-from feitian_sim.services.odps.lint import loads_have_projects, projects_have_groups
-from feitian_sim.services.oss.lint import initial_data_fits, objects_are_possible
-from feitian_sim.services.ots.lint import loads_fit_tables, records_have_files, workers_have_room
-from feitian_sim.services.rds.lint import databases_are_possible, loads_have_databases
 from feitian_sim.workloads.history_config import FileHistoryLoad
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
@@ -511,8 +488,9 @@ def racks_are_to_spare(draft: Draft) -> Iterator[Problem]:
         )
 
 
-def files_are_there(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+def files_are_there(draft: Draft) -> Iterator[Problem]:
     """Warning: a trace that is missing here (it may be there where the scenario is run)."""
+    base_dir, data_dirs = draft.base_dir, draft.data_dirs
     for path, load in draft.items("load"):
         for message in missing_files(load, base_dir, data_dirs):
             yield draft.problem((*path, "file") if hasattr(load, "file") else path, message)
@@ -559,25 +537,6 @@ CHECKS: tuple[Check, ...] = (
     targets_exist,
     operations_make_sense,
     members_can_change,
-    fuxi_is_possible,
-    jobs_fit_a_machine,
-    service_workers_fit_a_machine,
-    packages_are_somewhere,
-    records_have_files,
-    loads_fit_tables,
-    objects_are_possible,
-    workers_have_room,
-    hosts_are_machines,
-    images_fit_on_disks,
-    instances_are_possible,
-    service_instances_fit_a_host,
-    initial_data_fits,
-    databases_are_possible,
-    loads_have_databases,
-    applications_are_possible,
-    loads_have_applications,
-    projects_have_groups,
-    loads_have_projects,
     groups_admit,
     *ALARM_CHECKS,
     *DAYU_CHECKS,
@@ -597,19 +556,33 @@ WARNINGS: tuple[Check, ...] = (
     masters_leave_room,
     groups_have_room,
     services_fit,
-    instances_have_quota_and_room,
     drawn_sizes_are_within_limits,
     requests_begin_in_time,
     readers_have_files,
     first_machines_hold_replicas,
     rollouts_have_ended,
     gates_can_see_defects,
-    releases_begin_in_time,
-    releases_get_requests,
     options_have_an_effect,
     replicas_are_not_overridden,
     move_slots_can_be_filled,
+    files_are_there,
 )
+
+
+def errors_of(draft: Draft) -> Iterator[Problem]:
+    """The errors that the general rules and those of the subsystems find."""
+    return _apply(draft, CHECKS, [subsystem.lint for subsystem in draft.scenario.subsystems])
+
+
+def warnings_of(draft: Draft) -> Iterator[Problem]:
+    """The warnings for a scenario without errors."""
+    return _apply(draft, WARNINGS, [subsystem.warnings for subsystem in draft.scenario.subsystems])
+
+
+def _apply(draft: Draft, general: Sequence[Check], references: Sequence[str | None]) -> Iterator[Problem]:
+    declared: list[LintRule] = [rule for reference in references if reference for rule in resolved(reference)]
+    for rule in (*general, *declared):
+        yield from rule(draft)
 
 
 def _target_path(draft: Draft, path: KeyPath, message: str) -> KeyPath:

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Literal
 
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Duration, DurationDistribution, Frequency, Ratio, StrictModel, written
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.runtime.releases import Version
 from feitian_sim.services.ace.pages import PageConfig
+from feitian_sim.services.ecs.config import FlavourConfig
 
 _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 
@@ -304,3 +306,9 @@ class AceConfig(StrictModel):
         if twice is not None:
             raise ValueError(f"two applications are called {twice}")
         return applications
+
+    def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
+        """See :class:`feitian_sim.services.ecs.lint.RunsInstances`."""
+        for number, application in enumerate(self.applications):
+            if application.flavour in flavours:
+                yield ("applications", number, "flavour"), application.flavour, application.instances

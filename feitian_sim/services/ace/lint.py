@@ -6,22 +6,24 @@ from collections.abc import Iterator
 from typing import Any
 
 from feitian_sim.kernel.units import format_duration
-from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
-from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.services.ace.config import ApplicationConfig
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
+from feitian_sim.services.ace.config import AceConfig, ApplicationConfig
 from feitian_sim.services.ace.loads.config import WebLoad
 from feitian_sim.services.ace.pages import GetObjectStep, ReadRowStep, TransactionStep, WriteRowStep
-from feitian_sim.services.rds.config import RecordsDataset, origin_of
+from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.services.oss.config import OssConfig
+from feitian_sim.services.ots.config import OtsConfig
+from feitian_sim.services.rds.config import RdsConfig, RecordsDataset, origin_of
 
 
-def applications_are_possible(draft: Draft) -> Iterator[Problem]:
+def applications_are_possible(draft: LintContext) -> Iterator[Problem]:
     """Each application has a flavour for its instances, versions for its releases, and what its pages use."""
-    scenario = draft.scenario
-    if scenario.ace is None or not draft.sound(("ace",)):
+    ace, ecs = draft.config(AceConfig), draft.config(EcsConfig)
+    if ace is None or not draft.sound(("ace",)):
         return
-    for number, application in enumerate(scenario.ace.applications):
+    for number, application in enumerate(ace.applications):
         path: KeyPath = ("ace", "applications", number)
-        flavours = scenario.ecs.flavours if scenario.ecs is not None else {}
+        flavours = ecs.flavours if ecs is not None else {}
         if flavours and draft.sound(("ecs",)) and application.flavour not in flavours:
             message = f"there is no flavour {application.flavour!r}{suggestion(application.flavour, flavours)}"
             yield draft.problem((*path, "flavour") if (*path, "flavour") in draft.source.values else path, message)
@@ -33,7 +35,7 @@ def applications_are_possible(draft: Draft) -> Iterator[Problem]:
                 yield from _steps(draft, (*path, "versions", place, "pages", name, "steps"), page.steps)
 
 
-def _releases(draft: Draft, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
+def _releases(draft: LintContext, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
     versions = [one.version for one in application.versions]
     for place, order in enumerate(application.releases):
         if order.version not in versions:
@@ -41,23 +43,21 @@ def _releases(draft: Draft, path: KeyPath, application: ApplicationConfig) -> It
             yield draft.problem((*path, "releases", place, "version"), message)
 
 
-def releases_begin_in_time(draft: Draft) -> Iterator[Problem]:
+def releases_begin_in_time(draft: LintContext) -> Iterator[Problem]:
     """Warning: a release after the end of the run never begins."""
-    scenario = draft.scenario
-    if scenario.ace is None or not draft.sound(("ace",), ("duration",)):
+    ace = draft.config(AceConfig)
+    if ace is None or not draft.sound(("ace",), ("duration",)):
         return
-    for number, application in enumerate(scenario.ace.applications):
+    for number, application in enumerate(ace.applications):
         for place, order in enumerate(application.releases):
-            if order.at >= scenario.duration:
+            if order.at >= draft.duration:
                 path = ("ace", "applications", number, "releases", place, "at")
-                yield draft.problem(
-                    path, f"the simulation is over by then: it lasts {format_duration(scenario.duration)}"
-                )
+                yield draft.problem(path, f"the simulation is over by then: it lasts {format_duration(draft.duration)}")
 
 
-def releases_get_requests(draft: Draft) -> Iterator[Problem]:
+def releases_get_requests(draft: LintContext) -> Iterator[Problem]:
     """Warning: a version with errors is released to an application without users, so ``rollout.errors`` cannot act."""
-    ace = draft.scenario.ace
+    ace = draft.config(AceConfig)
     if ace is None or not draft.sound(("ace",), ("load",)):
         return
     loaded = {load.application for _, load in draft.items("load") if isinstance(load, WebLoad)}
@@ -72,22 +72,22 @@ def releases_get_requests(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(("ace", "applications", number, "versions", place, "errors"), message)
 
 
-def _steps(draft: Draft, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
+def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
     """What a page uses is there, with a key or rows that fit."""
-    scenario = draft.scenario
+    ots, oss, rds = draft.config(OtsConfig), draft.config(OssConfig), draft.config(RdsConfig)
     for place, step in enumerate(steps):
         at = (*path, place)
         if isinstance(step, ReadRowStep | WriteRowStep) and draft.sound(("ots",)):
-            tables = {table.name: table for table in scenario.ots.tables} if scenario.ots is not None else {}
+            tables = {table.name: table for table in ots.tables} if ots is not None else {}
             if step.table not in tables:
                 hint = suggestion(step.table, tables) if tables else ": add the section ots with its tables"
                 yield draft.problem((*at, "table"), f"there is no table {step.table!r}{hint}")
             elif list(tables[step.table].key.values()) != ["string"]:
                 yield draft.problem((*at, "table"), f"the key of {step.table} must be one column of type string")
-        elif isinstance(step, GetObjectStep) and scenario.oss is None and draft.sound(("oss",)):
+        elif isinstance(step, GetObjectStep) and oss is None and draft.sound(("oss",)):
             yield draft.problem((*at, "bucket"), "objects are in OSS: add the sections ots: {} and oss: {}")
         elif isinstance(step, TransactionStep) and draft.sound(("rds",)):
-            databases = {one.name: one for one in scenario.rds.databases} if scenario.rds is not None else {}
+            databases = {one.name: one for one in rds.databases} if rds is not None else {}
             found = databases.get(step.database)
             if found is None:
                 hint = suggestion(step.database, databases) if databases else ": add the section rds with its databases"
@@ -97,9 +97,9 @@ def _steps(draft: Draft, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Prob
                 yield draft.problem((*at, "database"), message)
 
 
-def loads_have_applications(draft: Draft) -> Iterator[Problem]:
+def loads_have_applications(draft: LintContext) -> Iterator[Problem]:
     """Each load of users names an application, and pages that it has."""
-    ace = draft.scenario.ace
+    ace = draft.config(AceConfig)
     if ace is None or not draft.sound(("ace",)):
         return
     applications = {one.name: one for one in ace.applications}
@@ -116,3 +116,7 @@ def loads_have_applications(draft: Draft) -> Iterator[Problem]:
             if page not in pages:
                 message = f"{load.application} has no page {page!r}{suggestion(page, sorted(pages))}"
                 yield draft.problem((*path, "pages", page), message)
+
+
+ERRORS: tuple[LintRule, ...] = (applications_are_possible, loads_have_applications)
+WARNINGS: tuple[LintRule, ...] = (releases_begin_in_time, releases_get_requests)

@@ -12,6 +12,8 @@ ACE = Subsystem(
     name="ace",
     config=AceConfig,
     description="The application engine: web applications that follow their load.",
+    lint="feitian_sim.services.ace.lint:ERRORS",
+    warnings="feitian_sim.services.ace.lint:WARNINGS",
     needs=("nuwa", "ecs"),
     roles={CONTROL_ROLE: one_per_rack("servers", place=6), ROUTER_ROLE: one_per_rack("routers", place=7)},
     elected=(CONTROL_ROLE,),

@@ -9,8 +9,10 @@ from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.units import format_size
+from feitian_sim.runtime.lint import KeyPath
 
 #: Share of the smallest machine that a host has by default.
 _SHARE = 0.75
@@ -200,3 +202,7 @@ class EcsConfig(StrictModel):
     migration: MigrationConfig = Field(default_factory=MigrationConfig, description="Live migration.")
     quota: QuotaConfig = Field(default_factory=QuotaConfig, description="Quota of each user.")
     client: EcsClientConfig = Field(default_factory=EcsClientConfig, description="Clients.")
+
+    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+        """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
+        return ("hosts", "resources"), self.hosts.resources_in(cluster).amounts()

@@ -3,21 +3,31 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
+from typing import Protocol, runtime_checkable
 
+from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
-from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem, suggestion
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys
+from feitian_sim.services.ecs.config import EcsConfig, FlavourConfig
 from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
 
 _HOSTS = ("ecs", "hosts")
 
 
-def hosts_are_machines(draft: Draft) -> Iterator[Problem]:
+@runtime_checkable
+class RunsInstances(Protocol):
+    """The section of a service that runs on instances of ECS."""
+
+    def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
+        """The instances that it starts with: key path within the section, flavour and count."""
+
+
+def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
     """Each host has a machine of its own, which offers its resources."""
-    ecs, fuxi, cluster = draft.scenario.ecs, draft.scenario.fuxi, draft.scenario.cluster
+    ecs, fuxi, cluster = draft.config(EcsConfig), draft.config(FuxiConfig), draft.cluster
     if ecs is None or fuxi is None or not draft.sound((*_HOSTS,), ("fuxi",), ("cluster",)):
         return
     count, machines = ecs.hosts.count or 1, cluster.server_count
@@ -42,9 +52,9 @@ def hosts_are_machines(draft: Draft) -> Iterator[Problem]:
         yield draft.problem((*_HOSTS, "resources" if fit == 0 else "count"), message)
 
 
-def images_fit_on_disks(draft: Draft) -> Iterator[Problem]:
+def images_fit_on_disks(draft: LintContext) -> Iterator[Problem]:
     """System disks hold their images."""
-    ecs = draft.scenario.ecs
+    ecs = draft.config(EcsConfig)
     if ecs is None or not draft.sound(("ecs",)):
         return
     for name, image in ecs.images.items():
@@ -56,9 +66,9 @@ def images_fit_on_disks(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("ecs", "images", name, "size"), message)
 
 
-def instances_are_possible(draft: Draft) -> Iterator[Problem]:
+def instances_are_possible(draft: LintContext) -> Iterator[Problem]:
     """The flavours and images that loads ask for are there, and a host can bear an instance of each flavour."""
-    ecs = draft.scenario.ecs
+    ecs = draft.config(EcsConfig)
     if ecs is None or not draft.sound(("ecs",), ("cluster",)):
         return
     for path, load in draft.items("load"):
@@ -73,19 +83,19 @@ def instances_are_possible(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(key, message, at_key=True)
 
 
-def service_instances_fit_a_host(draft: Draft) -> Iterator[Problem]:
+def service_instances_fit_a_host(draft: LintContext) -> Iterator[Problem]:
     """A host has room for a member of each database, and for an instance of each application."""
     for path, _, flavour, count in _service_instances(draft):
         if count and (message := _misfit(draft, flavour)):
             yield draft.problem(path, message)
 
 
-def instances_have_quota_and_room(draft: Draft) -> Iterator[Problem]:
+def instances_have_quota_and_room(draft: LintContext) -> Iterator[Problem]:
     """Warning: ECS will reject instances that databases, applications or loads need, for lack of quota or of hosts."""
-    ecs = draft.scenario.ecs
+    ecs = draft.config(EcsConfig)
     if ecs is None:
         return
-    hosts = ecs.hosts.count or draft.scenario.cluster.server_count
+    hosts = ecs.hosts.count or draft.cluster.server_count
     host_cores, host_bytes = _host_size(draft)
     instances: Counter[str] = Counter()
     cores: Counter[str] = Counter()
@@ -115,32 +125,35 @@ def _over_quota(ecs: EcsConfig, instances: int, cores: int) -> str:
     return f"a quota of {cores}, and ecs.quota.cores is {ecs.quota.cores}" if cores > ecs.quota.cores else ""
 
 
-def _service_instances(draft: Draft) -> Iterator[tuple[KeyPath, str, str, int]]:
+def _service_instances(draft: LintContext) -> Iterator[tuple[KeyPath, str, str, int]]:
     """The initial instances of each database and application: key path, user, flavour and count."""
-    scenario = draft.scenario
-    if scenario.ecs is None or not draft.sound(("ecs",), ("cluster",), ("rds",), ("ace",)):
+    ecs = draft.config(EcsConfig)
+    if ecs is None or not draft.sound(("ecs",), ("cluster",)):
         return
-    for number, database in enumerate(scenario.rds.databases if scenario.rds is not None else ()):
-        if flavour := database.flavour_in(scenario.ecs.flavours):
-            key = "cores" if database.flavour is None else "flavour"
-            yield ("rds", "databases", number, key), "rds", flavour, len(database.members)
-    for number, application in enumerate(scenario.ace.applications if scenario.ace is not None else ()):
-        if application.flavour in scenario.ecs.flavours:
-            yield ("ace", "applications", number, "flavour"), "ace", application.flavour, application.instances
+    for user, section in draft.sections().items():
+        if isinstance(section, RunsInstances):
+            for path, flavour, count in section.initial_instances(ecs.flavours):
+                yield (user, *path), user, flavour, count
 
 
-def _host_size(draft: Draft) -> tuple[int, int]:
+def _only_packs_instances(_: EcsConfig, draft: LintContext) -> bool:
+    kinds = {getattr(load, "kind", "") for _, load in draft.items("load")}
+    return kinds == {"instance-packing"} and not any(_service_instances(draft))
+
+
+def _host_size(draft: LintContext) -> tuple[int, int]:
     """The virtual processors and the bytes of memory of a host."""
-    ecs = draft.scenario.ecs
+    ecs = draft.config(EcsConfig)
     assert ecs is not None
-    host = ecs.hosts.resources_in(draft.scenario.cluster).amounts()
+    host = ecs.hosts.resources_in(draft.cluster).amounts()
     return int(host["cpu"] * ecs.hosts.oversubscription) // MILLICORES, host["memory"]
 
 
-def _misfit(draft: Draft, name: str) -> str:
+def _misfit(draft: LintContext, name: str) -> str:
     """Why no host has room for an instance of this flavour; empty if a host has."""
-    assert draft.scenario.ecs is not None
-    flavour, (cores, memory_bytes) = draft.scenario.ecs.flavours[name], _host_size(draft)
+    ecs = draft.config(EcsConfig)
+    assert ecs is not None
+    flavour, (cores, memory_bytes) = ecs.flavours[name], _host_size(draft)
     if flavour.cores <= cores and flavour.memory <= memory_bytes:
         return ""
     return (
@@ -148,3 +161,27 @@ def _misfit(draft: Draft, name: str) -> str:
         f"has {cores} and {rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
         "machine)"
     )
+
+
+# fmt: off
+OPTION_RULES: tuple[Rule[LintContext], ...] = (
+    Rule(InstancesLoad, "cores_busy memory_write working_set disk_writes", lambda load, _: load.program != "load",
+         "unless program is load"),
+    Rule(InstancesLoad, "change_every", lambda load, _: not any(load.changes.model_dump().values()),
+         "while all weights under changes are 0"),
+    Rule(EcsConfig, "placement hosts.oversubscription", _only_packs_instances,
+         "on a load of kind instance-packing: set the load's own policy and oversubscription"),
+)
+# fmt: on
+
+
+ERRORS: tuple[LintRule, ...] = (
+    hosts_are_machines,
+    images_fit_on_disks,
+    instances_are_possible,
+    service_instances_fit_a_host,
+)
+WARNINGS: tuple[LintRule, ...] = (
+    instances_have_quota_and_room,
+    lambda draft: ineffective_keys(draft, OPTION_RULES, draft),
+)

@@ -13,6 +13,8 @@ ECS = Subsystem(
     name="ecs",
     config=EcsConfig,
     description="The compute service: virtual machines for rent.",
+    lint="feitian_sim.services.ecs.lint:ERRORS",
+    warnings="feitian_sim.services.ecs.lint:WARNINGS",
     needs=("nuwa", "pangu", "fuxi"),
     roles={MASTER_ROLE: one_per_rack("servers", place=5), HOST_ROLE: every_server},
     elected=(MASTER_ROLE,),

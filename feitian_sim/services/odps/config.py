@@ -9,7 +9,9 @@ from typing import Annotated
 from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Ratio, Size, StrictModel, written
+from feitian_sim.runtime.lint import KeyPath
 
 #: The project of tables and loads that name none.
 DEFAULT_PROJECT = "default"
@@ -201,3 +203,7 @@ class OdpsConfig(StrictModel):
                 raise ValueError(f"project {table.project} has two tables {table.name}")
             seen[key] = None
         return self
+
+    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+        """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
+        return ("worker",), self.worker.amounts()

@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
-from pathlib import Path
+from collections.abc import Iterator
 
-from feitian_sim.runtime.lint import Problem, suggestion
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.fuxi.config import FuxiConfig
+from feitian_sim.runtime.lint import LintContext, LintRule, Problem, suggestion
+from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 
 
-def projects_have_groups(draft: Draft) -> Iterator[Problem]:
+def projects_have_groups(draft: LintContext) -> Iterator[Problem]:
     """Each project runs its queries in a quota group that Fuxi has."""
-    odps, fuxi = draft.scenario.odps, draft.scenario.fuxi
+    odps, fuxi = draft.config(OdpsConfig), draft.config(FuxiConfig)
     if odps is None or fuxi is None or not draft.sound(("odps",), ("fuxi",)):
         return
     groups = [group.name for group in fuxi.schedule.groups]
@@ -22,18 +22,18 @@ def projects_have_groups(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("odps", "projects", name, "group"), message)
 
 
-def statements_compile(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+def statements_compile(draft: LintContext) -> Iterator[Problem]:
     """Warning: a statement of a load does not compile. The run continues, and only that statement fails."""
     if any(isinstance(load, OdpsQueriesLoad) for _, load in draft.items("load")):
         # Importing the SQL compiler takes about half a second, which other scenarios should not pay.
         from feitian_sim.services.odps.sql_lint import lint_statements
 
-        yield from lint_statements(draft, base_dir, data_dirs)
+        yield from lint_statements(draft)
 
 
-def loads_have_projects(draft: Draft) -> Iterator[Problem]:
+def loads_have_projects(draft: LintContext) -> Iterator[Problem]:
     """Each load of queries names a project, and asks for answers only where rows are known."""
-    odps = draft.scenario.odps
+    odps = draft.config(OdpsConfig)
     if odps is None or not draft.sound(("odps",)):
         return
     for path, load in draft.items("load"):
@@ -50,3 +50,7 @@ def loads_have_projects(draft: Draft) -> Iterator[Problem]:
                 "or leave answers out"
             )
             yield draft.problem((*path, "answers"), message)
+
+
+ERRORS: tuple[LintRule, ...] = (projects_have_groups, loads_have_projects)
+WARNINGS: tuple[LintRule, ...] = (statements_compile,)

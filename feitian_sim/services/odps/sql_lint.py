@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from functools import lru_cache, partial
+from functools import lru_cache
 from itertools import groupby
-from pathlib import Path
 
 from feitian_sim.kernel import ScenarioError
-from feitian_sim.kernel.data_files import find_data_file, open_text
-from feitian_sim.runtime.lint import KeyPath, Position, Problem, dotted
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.kernel.data_files import open_text
+from feitian_sim.runtime.lint import KeyPath, LintContext, Position, Problem, dotted
 from feitian_sim.services.odps import errors
-from feitian_sim.services.odps.config import PROGRAM_STATEMENT
+from feitian_sim.services.odps.config import PROGRAM_STATEMENT, OdpsConfig
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 from feitian_sim.services.odps.loads.queries import statements_of
 from feitian_sim.services.odps.sql import SqlError, Statement, Tables, TableSchema, compile_statement
@@ -42,33 +40,31 @@ class _Source:
         return Problem(position, f"{key}: statement {self.name} will fail: {error.code}: {detail}", key)
 
 
-def lint_statements(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> Iterator[Problem]:
+def lint_statements(draft: LintContext) -> Iterator[Problem]:
     """A warning for each statement that will fail or has no effect, and for each file that cannot be read."""
-    odps = draft.scenario.odps
+    odps = draft.config(OdpsConfig)
     if odps is None:
         return
-    data_file = partial(find_data_file, base_dir=base_dir, data_dirs=data_dirs)
     loads = [(path, load) for path, load in draft.items("load") if isinstance(load, OdpsQueriesLoad)]
     for project in dict.fromkeys(load.project for _, load in loads):
         tables: dict[str, TableSchema] = {}
         for index, table in enumerate(odps.tables):
             try:
                 if table.project == project:
-                    tables[table.name.lower()] = first_schema(table, data_file)
+                    tables[table.name.lower()] = first_schema(table, draft.data_file)
             except ScenarioError as error:
                 yield draft.problem(("odps", "tables", index), f"{error}; the SQL of project {project} was not checked")
                 break
         else:
             own = sorted((item for item in loads if item[1].project == project), key=lambda item: item[1].start)
             for _, group in groupby(own, key=lambda item: item[1].start):
-                yield from _lint_loads(draft, list(group), tables, data_file)
+                yield from _lint_loads(draft, list(group), tables)
 
 
 def _lint_loads(
-    draft: Draft,
+    draft: LintContext,
     loads: Sequence[tuple[KeyPath, OdpsQueriesLoad]],
     tables: dict[str, TableSchema],
-    data_file: Callable[[str], Path],
 ) -> Iterator[Problem]:
     """Check loads that start at the same time, and update ``tables``.
 
@@ -78,7 +74,7 @@ def _lint_loads(
     pending: list[_Source] = []
     for path, load in loads:
         try:
-            pending += _sources(draft, path, load, data_file)
+            pending += _sources(draft, path, load)
         except (ScenarioError, SqlError, UnicodeDecodeError) as error:
             yield draft.problem((*path, "file"), f"the statements of {load.file} cannot be read: {error}")
     ordered = len(loads) == 1 and loads[0][1].order == "in-turn"
@@ -99,13 +95,13 @@ def _lint_loads(
         pending = [source for source, _ in failed]
 
 
-def _sources(draft: Draft, path: KeyPath, load: OdpsQueriesLoad, data_file: Callable[[str], Path]) -> Iterator[_Source]:
+def _sources(draft: LintContext, path: KeyPath, load: OdpsQueriesLoad) -> Iterator[_Source]:
     for name, text in load.queries.items():
         key = (*path, "queries", name)
         yield _Source(name, text, key, draft.source.value(key))
     if load.file is None:
         return
-    file = data_file(load.file)
+    file = draft.data_file(load.file)
     with open_text(file) as opened:
         script = opened.read()
     start = 0

@@ -12,6 +12,8 @@ ODPS = Subsystem(
     name="odps",
     config=OdpsConfig,
     description="The data warehouse: tables, and queries in SQL.",
+    lint="feitian_sim.services.odps.lint:ERRORS",
+    warnings="feitian_sim.services.odps.lint:WARNINGS",
     needs=("nuwa", "pangu", "fuxi"),
     roles={MASTER_ROLE: one_per_rack("servers", place=6)},
     elected=(MASTER_ROLE,),

@@ -3,21 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
+from feitian_sim.kernel import Distribution
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.runtime.lint import KeyPath, Problem
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem
+from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
+from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.oss.messages import MOST_PARTS, PutObject
 from feitian_sim.services.oss.names import check_bucket_name
+from feitian_sim.workloads.history_config import ObjectHistoryLoad
 
 #: Each preloaded object or part takes up to 100 bytes of memory.
 _MAX_PARTS = 100_000_000
+#: The header of a request, as its ``wire_bytes`` counts it.
+_OSS_HEADER_BYTES = PutObject("", "", (), None).wire_bytes
 
 
-def objects_are_possible(draft: Draft) -> Iterator[Problem]:
+def objects_are_possible(draft: LintContext) -> Iterator[Problem]:
     """The objects that are preloaded for loads are possible."""
-    pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
+    pangu, cluster = draft.config(PanguConfig), draft.cluster
     if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
         return
     for path, load in draft.items("load"):
@@ -37,7 +46,7 @@ def objects_are_possible(draft: Draft) -> Iterator[Problem]:
                     f"the load's objects are larger than the cluster: {rounded_size(whole_bytes)} in {pangu.replicas} "
                     f"replicas need {rounded_size(needed)}, the disks hold {rounded_size(there)}",
                 )
-            elif (oss := draft.scenario.oss) is not None and draft.sound(("oss",)):
+            elif (oss := draft.config(OssConfig)) is not None and draft.sound(("oss",)):
                 parts = max(load.buckets * load.objects, whole_bytes // oss.client.part)
                 if parts > _MAX_PARTS:
                     yield draft.problem(
@@ -47,12 +56,12 @@ def objects_are_possible(draft: Draft) -> Iterator[Problem]:
                     )
 
 
-def initial_data_fits(draft: Draft) -> Iterator[Problem]:
+def initial_data_fits(draft: LintContext) -> Iterator[Problem]:
     """The disks hold the dataset, the objects of loads and the images together; other checks take each alone."""
-    scenario, pangu = draft.scenario, draft.scenario.pangu
+    pangu = draft.config(PanguConfig)
     if pangu is None or not draft.sound(("pangu",), ("cluster",), ("ecs",)):
         return
-    capacity_bytes = scenario.cluster.capacity_bytes
+    capacity_bytes = draft.cluster.capacity_bytes
     sizes: list[tuple[KeyPath, int]] = [
         ((*path, "size"), int(load.buckets * load.objects * load.size.expected()) * pangu.replicas)
         for path, load in draft.items("load")
@@ -61,7 +70,8 @@ def initial_data_fits(draft: Draft) -> Iterator[Problem]:
     stored_bytes = pangu.dataset.bytes * pangu.scheme.width // pangu.scheme.data_count if pangu.dataset else 0
     if max((stored_bytes, *(size for _, size in sizes))) > capacity_bytes:
         return
-    images = scenario.ecs.images if scenario.ecs is not None else {}
+    ecs = draft.sections().get("ecs")
+    images = ecs.images if ecs is not None else {}
     sizes += [(("ecs", "images", name, "size"), image.size * pangu.replicas) for name, image in images.items()]
     for path, size_bytes in sizes:
         stored_bytes += size_bytes
@@ -72,3 +82,45 @@ def initial_data_fits(draft: Draft) -> Iterator[Problem]:
                 f"their replicas, and the disks hold {rounded_size(capacity_bytes)}: add disks, or store less",
             )
             return
+
+
+def _size_limits(draft: LintContext) -> Iterator[SizeLimit]:
+    oss = draft.config(OssConfig)
+    if oss is None or draft.config(PanguConfig) is None or not has_size_limits(draft, "oss"):
+        return
+    yield log_record_limit(draft, ("oss", "small"), "a small object", oss.small)
+    yield file_record_limit(draft, ("oss", "block"), "a block", oss.block)
+    for path, load in draft.items("load"):
+        yield from _of_object_load(draft, path, load)
+
+
+def _of_object_load(draft: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+    if isinstance(load, ObjectsLoad | ObjectTraceLoad) and load.file is not None:
+        yield from upload_limits(draft, path, f"an object of {load.file}", None)
+    elif isinstance(load, ObjectsLoad) and load.ratios.put:
+        yield from upload_limits(draft, (*path, "size"), "an object", load.size)
+    elif isinstance(load, ObjectHistoryLoad):
+        yield from upload_limits(draft, (*path, "object_size"), "an object", load.object_size)
+        if load.ratios.upload:
+            yield message_limit(draft, (*path, "part_size"), "a part", load.part_size, _OSS_HEADER_BYTES)
+
+
+def upload_limits(draft: LintContext, path: KeyPath, what: str, size: int | Distribution | None) -> Iterator[SizeLimit]:
+    """The limits of objects, which a client sends in parts of ``oss.client.part``."""
+    oss = draft.config(OssConfig)
+    assert oss is not None
+    part_bytes = oss.client.part
+    message = message_limit(draft, ("oss", "client", "part"), f"a part of {what}", size, _OSS_HEADER_BYTES)
+    if part_bytes > message.max_bytes:
+        yield message
+    elif size is not None:
+        reason = f"an upload has up to {MOST_PARTS:,} parts, and oss.client.part is {rounded_size(part_bytes)}"
+        yield SizeLimit(path, what, size, MOST_PARTS * part_bytes, reason)
+
+
+ERRORS: tuple[LintRule, ...] = (
+    objects_are_possible,
+    initial_data_fits,
+    lambda draft: size_errors(draft, _size_limits(draft)),
+)
+WARNINGS: tuple[LintRule, ...] = (lambda draft: size_warnings(draft, _size_limits(draft)),)

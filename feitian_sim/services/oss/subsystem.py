@@ -11,6 +11,8 @@ OSS = Subsystem(
     name="oss",
     config=OssConfig,
     description="The object store.",
+    lint="feitian_sim.services.oss.lint:ERRORS",
+    warnings="feitian_sim.services.oss.lint:WARNINGS",
     needs=("pangu", "ots"),
     roles={"oss.server": one_per_rack("servers", place=4)},
     metrics=metrics.METRICS,

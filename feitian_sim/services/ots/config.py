@@ -8,7 +8,9 @@ from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.fuxi.service.description import MOST_PARTITIONS, HotspotConfig
+from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.keys import KeyType
 from feitian_sim.services.ots.schema import MOST_TABLES, TableSchema
@@ -146,3 +148,7 @@ class OtsConfig(StrictModel):
                 "client.timeout must be at most storage.remember: a write that is repeated later would be done twice"
             )
         return self
+
+    def worker_resources(self, cluster: ClusterConfig) -> tuple[KeyPath, Mapping[str, int]]:
+        """See :class:`feitian_sim.fuxi.lint.RunsWorkers`."""
+        return ("resources",), self.resources.amounts()

@@ -3,19 +3,27 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from typing import Any
 
+from feitian_sim.fuxi.config import FuxiConfig
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.runtime.lint import Problem
-from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.lint import has_size_limits, log_record_limit
+from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys
+from feitian_sim.runtime.size_lint import SizeLimit, size_errors
+from feitian_sim.services.ots.config import OtsConfig
 from feitian_sim.services.ots.keys import table_prefix
 from feitian_sim.services.ots.loads.config import YcsbLoad, misfits
 from feitian_sim.services.ots.partition.initial_rows import rows_in_file
 from feitian_sim.services.ots.records import record_bytes
+from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
+from feitian_sim.workloads.history_config import TableHistoryLoad
 
 
-def records_have_files(draft: Draft) -> Iterator[Problem]:
+def records_have_files(draft: LintContext) -> Iterator[Problem]:
     """The dataset has files for the records that tables have at the beginning. No two partitions share a file."""
-    ots, pangu = draft.scenario.ots, draft.scenario.pangu
+    ots, pangu = draft.config(OtsConfig), draft.config(PanguConfig)
     if ots is None or pangu is None or not draft.sound(("ots",), ("pangu", "dataset")):
         return
     dataset, block_bytes = pangu.dataset, ots.storage.block
@@ -41,9 +49,9 @@ def records_have_files(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(("pangu", "dataset", "bytes"), message)
 
 
-def workers_have_room(draft: Draft) -> Iterator[Problem]:
+def workers_have_room(draft: LintContext) -> Iterator[Problem]:
     """All workers fit on the machines, if nothing else runs there."""
-    ots, fuxi, cluster = draft.scenario.ots, draft.scenario.fuxi, draft.scenario.cluster
+    ots, fuxi, cluster = draft.config(OtsConfig), draft.config(FuxiConfig), draft.cluster
     if ots is None or fuxi is None or not draft.sound(("ots",), ("fuxi",), ("cluster",)):
         return
     resources = fuxi.in_cluster(cluster).resources
@@ -62,12 +70,57 @@ def workers_have_room(draft: Draft) -> Iterator[Problem]:
         )
 
 
-def loads_fit_tables(draft: Draft) -> Iterator[Problem]:
+def loads_fit_tables(draft: LintContext) -> Iterator[Problem]:
     """The tables that loads of YCSB use are there, and have records as the loads expect them."""
-    ots = draft.scenario.ots
+    ots = draft.config(OtsConfig)
     if ots is None or not draft.sound(("ots",)):
         return
     for path, load in draft.items("load"):
         if isinstance(load, YcsbLoad) and load.file is None:
             for key, message in misfits(load, load.properties({}), ots.tables):
                 yield draft.problem((*path, key), message)
+
+
+def _size_limits(draft: LintContext) -> Iterator[SizeLimit]:
+    if draft.config(PanguConfig) is not None and has_size_limits(draft, "ots"):
+        for path, load in draft.items("load"):
+            yield from _of_table_load(draft, path, load)
+
+
+def _of_table_load(draft: LintContext, path: KeyPath, load: Any) -> Iterator[SizeLimit]:
+    ots = draft.config(OtsConfig)
+    if isinstance(load, YcsbLoad) and load.file is None and ots is not None:
+        if any(table.name == load.table and table.records for table in ots.tables):
+            # The records exist, and the load may only read them.
+            return
+        assert load.fieldcount is not None, "without a property file the preset sets it"
+        assert load.fieldlength is not None, "without a property file the preset sets it"
+        key, cell_bytes = (*path, "fieldlength"), load.fieldlength
+        row_bytes = record_bytes(table_prefix(load.table), load.fieldcount, cell_bytes)
+    elif isinstance(load, TableHistoryLoad):
+        key, cell_bytes, row_bytes = (*path, "row_size"), load.row_size, load.row_size
+    else:
+        return
+    row = f"a row of {rounded_size(row_bytes)}"
+    yield SizeLimit(key, "a column", cell_bytes, MOST_CELL_BYTES, "that is the limit of a column in OTS")
+    yield SizeLimit(key, row, row_bytes, MOST_BYTES_WRITTEN, "that is the limit of a write in OTS")
+    yield log_record_limit(draft, key, row, row_bytes)
+
+
+# fmt: off
+OPTION_RULES: tuple[Rule[LintContext], ...] = (
+    Rule(YcsbLoad, "minscanlength maxscanlength",
+         lambda load, _: load.file is None and not load.properties({}).scanproportion, "while scanproportion is 0"),
+    Rule(YcsbLoad, "workload", lambda load, _: load.is_other_workload,
+         "when the proportions beside it are those of another core workload: remove them"),
+)
+# fmt: on
+
+
+ERRORS: tuple[LintRule, ...] = (
+    records_have_files,
+    loads_fit_tables,
+    workers_have_room,
+    lambda draft: size_errors(draft, _size_limits(draft)),
+)
+WARNINGS: tuple[LintRule, ...] = (lambda draft: ineffective_keys(draft, OPTION_RULES, draft),)

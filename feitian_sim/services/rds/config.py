@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Annotated, Literal
 
 from pydantic import Field, field_validator, model_validator
 
 from feitian_sim.kernel import Duration, Size, StrictModel, written
+from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.config import FlavourConfig
 
 _NAME = r"^[a-z][a-z0-9-]{0,61}[a-z0-9]$"
@@ -318,3 +319,10 @@ class RdsConfig(StrictModel):
                 source = found
                 seen.append(found.name)
         return databases
+
+    def initial_instances(self, flavours: Mapping[str, FlavourConfig]) -> Iterator[tuple[KeyPath, str, int]]:
+        """See :class:`feitian_sim.services.ecs.lint.RunsInstances`."""
+        for number, database in enumerate(self.databases):
+            if flavour := database.flavour_in(flavours):
+                key = "cores" if database.flavour is None else "flavour"
+                yield ("databases", number, key), flavour, len(database.members)

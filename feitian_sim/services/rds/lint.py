@@ -5,21 +5,26 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from feitian_sim.kernel.units import rounded_size
-from feitian_sim.runtime.lint import Problem, suggestion
-from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.services.rds.config import BankDataset, origin_of
+from feitian_sim.pangu.config import PanguConfig
+from feitian_sim.pangu.lint import has_size_limits
+from feitian_sim.runtime.lint import LintContext, LintRule, Problem, suggestion
+from feitian_sim.runtime.option_lint import Rule, ineffective_keys
+from feitian_sim.runtime.size_lint import SizeLimit, size_errors, size_warnings
+from feitian_sim.services.ecs.config import EcsConfig
+from feitian_sim.services.oss.config import OssConfig
+from feitian_sim.services.oss.lint import upload_limits
+from feitian_sim.services.rds.config import BankDataset, DatabaseConfig, RdsConfig, RecordsDataset, origin_of
 from feitian_sim.services.rds.datasets import initial_bytes
 from feitian_sim.services.rds.loads.config import RdsBankLoad, RdsOltpLoad
 
 
-def databases_are_possible(draft: Draft) -> Iterator[Problem]:
+def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
     """Each database has a flavour for its members, hosts and disk space for all of them, and OSS if it has backups."""
-    scenario = draft.scenario
-    rds, ecs = scenario.rds, scenario.ecs
+    rds, ecs = draft.config(RdsConfig), draft.config(EcsConfig)
     if rds is None or ecs is None or not draft.sound(("rds",), ("ecs",), ("cluster",)):
         return
-    hosts = ecs.hosts.count or scenario.cluster.server_count
-    pangu = scenario.pangu
+    hosts = ecs.hosts.count or draft.cluster.server_count
+    pangu = draft.config(PanguConfig)
     stored_bytes = 0
     for number, database in enumerate(rds.databases):
         path = ("rds", "databases", number)
@@ -41,22 +46,22 @@ def databases_are_possible(draft: Draft) -> Iterator[Problem]:
             yield draft.problem((*path, "disk"), message)
         if pangu is not None and database.dataset is not None:
             stored_bytes += size_bytes * len(database.members) * pangu.replicas
-            if stored_bytes > scenario.cluster.capacity_bytes:
+            if stored_bytes > draft.cluster.capacity_bytes:
                 message = (
                     f"the datasets of all members in {pangu.replicas} replicas need {rounded_size(stored_bytes)}, the "
-                    f"disks hold {rounded_size(scenario.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
+                    f"disks hold {rounded_size(draft.cluster.capacity_bytes)}: add disks, or make the dataset smaller"
                 )
                 yield draft.problem((*path, "dataset"), message)
-        if database.restore is not None and database.restore.at >= scenario.duration:
+        if database.restore is not None and database.restore.at >= draft.duration:
             message = f"{database.name} is made at that time, and the run ends before: make duration longer"
             yield draft.problem((*path, "restore", "at"), message)
-        if database.backup is not None and scenario.oss is None:
+        if database.backup is not None and draft.config(OssConfig) is None:
             yield draft.problem((*path, "backup"), "backups go to OSS: add the sections ots: {} and oss: {}")
 
 
-def loads_have_databases(draft: Draft) -> Iterator[Problem]:
+def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
     """Each load of a database names one that has a bank, if it needs one."""
-    rds = draft.scenario.rds
+    rds = draft.config(RdsConfig)
     if rds is None or not draft.sound(("rds",)):
         return
     databases = {one.name: one for one in rds.databases}
@@ -71,3 +76,38 @@ def loads_have_databases(draft: Draft) -> Iterator[Problem]:
         if has_bank != isinstance(load, RdsBankLoad):
             wanted = "{kind: tpcc} or {kind: records}" if has_bank else "{kind: bank}"
             yield draft.problem((*path, "database"), f"{load.database} needs the dataset {wanted} for this load")
+
+
+def _size_limits(draft: LintContext) -> Iterator[SizeLimit]:
+    rds = draft.config(RdsConfig)
+    if rds is None or not has_size_limits(draft, "oss", "rds"):
+        return
+    if draft.config(OssConfig) is not None and any(database.backup for database in rds.databases):
+        yield from upload_limits(draft, (), "a backup", None)
+    for number, database in enumerate(rds.databases):
+        if isinstance(database.dataset, RecordsDataset):
+            path, size = ("rds", "databases", number, "dataset", "record"), database.dataset.record
+            reason = f"a transaction may fill a quarter of storage.log, {rounded_size(database.storage.log)}"
+            yield SizeLimit(path, "a record", size, database.storage.log // 4, reason)
+
+
+# fmt: off
+OPTION_RULES: tuple[Rule[LintContext], ...] = (
+    Rule(RdsOltpLoad, "terminal_waits", lambda load, _: load.arrival is not None, "on an open load"),
+    Rule(DatabaseConfig, "cores memory", lambda database, _: database.flavour is not None,
+         "when flavour is set, which gives the size of the members"),
+    Rule(DatabaseConfig, "when_standby_silent allow_data_loss", lambda database, _: not database.standby,
+         "while standby is false"),
+)
+# fmt: on
+
+
+ERRORS: tuple[LintRule, ...] = (
+    databases_are_possible,
+    loads_have_databases,
+    lambda draft: size_errors(draft, _size_limits(draft)),
+)
+WARNINGS: tuple[LintRule, ...] = (
+    lambda draft: size_warnings(draft, _size_limits(draft)),
+    lambda draft: ineffective_keys(draft, OPTION_RULES, draft),
+)

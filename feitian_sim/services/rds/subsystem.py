@@ -12,6 +12,8 @@ RDS = Subsystem(
     name="rds",
     config=RdsConfig,
     description="Relational databases.",
+    lint="feitian_sim.services.rds.lint:ERRORS",
+    warnings="feitian_sim.services.rds.lint:WARNINGS",
     needs=("nuwa", "ecs"),
     roles={AGENT_ROLE: every_server},
     # Its leader is the one beside the primary: that host gets another version last.

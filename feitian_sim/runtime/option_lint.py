@@ -1,17 +1,44 @@
-"""Finds the keys of a scenario whose values differ from their defaults.
+"""Lint for options without effect: finds the keys of a scenario whose values differ from their defaults.
 
 Values are compared, so a resolved scenario, which spells out every default, has the same changed keys as its source.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, Generic, TypeVar
 
 from pydantic import BaseModel
 
 from feitian_sim.kernel.config_types import parsed_default
 from feitian_sim.kernel.distributions import Distribution
-from feitian_sim.runtime.lint import KeyPath
+from feitian_sim.runtime.lint import KeyPath, LintContext, Problem, dotted
+
+_Context = TypeVar("_Context")
+
+
+@dataclass(frozen=True, slots=True)
+class Rule(Generic[_Context]):
+    """The ``keys`` of every ``model`` in a scenario have no effect while ``applies(instance, scenario)`` is true."""
+
+    model: type[BaseModel]
+    #: Dotted field names, separated by spaces.
+    keys: str
+    applies: Callable[[Any, _Context], object]
+    #: Completes the sentence "KEY has no effect ...".
+    reason: str
+
+
+def ineffective_keys(
+    draft: LintContext, rules: Sequence[Rule[_Context]], context: _Context, more: Iterable[tuple[KeyPath, BaseModel]] = ()
+) -> Iterator[Problem]:
+    """A warning for each changed key to which a rule applies. ``more``: models that the scenario holds as plain data."""
+    for path, model in (*draft.models(), *more):
+        for rule in rules:
+            if rule.model in type(model).__mro__ and rule.applies(model, context):
+                for changed in [(*path, *below) for key in rule.keys.split() for below in changed_keys(model, key)]:
+                    yield draft.problem(changed, f"{dotted(changed)} has no effect {rule.reason}")
 
 
 def changed_keys(model: BaseModel, key: str) -> Iterator[KeyPath]:

@@ -1,0 +1,63 @@
+"""Lint for sizes with hard limits. A size that always exceeds its limit is an error; one that may is a warning."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+
+from feitian_sim.kernel import Distribution
+from feitian_sim.kernel.units import format_size, rounded_size
+from feitian_sim.runtime.lint import KeyPath, LintContext, Problem
+
+#: A distribution gets a warning if at least this share of its draws is too large. Source: own assumption.
+_WARNING_SHARE = 0.001
+#: The quantile that stands for the smallest draw.
+_SMALLEST_DRAW = 1e-9
+
+
+@dataclass(frozen=True, slots=True)
+class SizeLimit:
+    """A size at ``path`` that must not be above ``max_bytes``. ``size`` is None where a data file has the sizes."""
+
+    path: KeyPath
+    what: str
+    size: int | Distribution | None
+    max_bytes: int
+    #: What sets the limit, with its key.
+    reason: str
+
+    def is_exceeded_at(self, quantile: float) -> bool:
+        """Whether this quantile of the size is above the limit."""
+        size = self.size.quantile(quantile) if isinstance(self.size, Distribution) else self.size
+        return size is not None and int(size) > self.max_bytes
+
+    def __str__(self) -> str:
+        return f"at most {format_size(max(0, self.max_bytes))} is possible, because {self.reason}"
+
+
+def size_errors(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
+    """The sizes that are certain to be rejected. Of several limits of one key, the lowest is reported."""
+    exceeded = [limit for limit in limits if limit.is_exceeded_at(_SMALLEST_DRAW)]
+    for path in dict.fromkeys(limit.path for limit in exceeded):
+        lowest = min((limit for limit in exceeded if limit.path == path), key=lambda limit: limit.max_bytes)
+        yield draft.problem(path, f"{lowest.what} is too large: {lowest}")
+
+
+def size_warnings(draft: LintContext, limits: Iterable[SizeLimit]) -> Iterator[Problem]:
+    """The sizes that are drawn, or read from a data file, and may be rejected."""
+    for limit in limits:
+        if limit.size is None:
+            yield draft.problem(limit.path, f"{limit.what} may be too large: {limit}")
+        elif isinstance(limit.size, Distribution) and limit.is_exceeded_at(1 - _WARNING_SHARE):
+            share = 1 - limit.size.share_below(limit.max_bytes)
+            yield draft.problem(limit.path, f"{limit.what} is too large in {share:.1%} of the draws: {limit}")
+
+
+def message_limit(
+    draft: LintContext, path: KeyPath, what: str, size: int | Distribution | None, header_bytes: int = 0
+) -> SizeLimit:
+    """The limit of data that is sent in one message."""
+    largest = draft.kuafu.largest
+    header = f" and a header of {header_bytes}B" if header_bytes else ""
+    reason = f"it{header} must fit into one message, and kuafu.largest is {rounded_size(largest)}"
+    return SizeLimit(path, what, size, largest - header_bytes, reason)
