@@ -7,7 +7,7 @@ a seed. By default a user of the cell may do everything with the cell's files, s
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection, Iterable
 from functools import cached_property, partial
 from typing import Any
 
@@ -91,12 +91,16 @@ class Credential:
 class CredentialIssuer:
     """Makes keys and signs capabilities; the authority's servers and the beginning of a simulation use it.
 
-    Modules and users may also use what ``subsystems`` hold: ``oss://cell/**`` of ``oss``.
+    Modules and users may also use what ``subsystems`` hold: ``oss://cell/**`` of ``oss``. The operator has the
+    permission ``admin`` on what the ``administered`` ones hold.
     """
 
-    def __init__(self, sim: Simulation, config: ZhongkuiConfig, subsystems: Iterable[str] = ()) -> None:
+    def __init__(
+        self, sim: Simulation, config: ZhongkuiConfig, subsystems: Iterable[str] = (), administered: Collection[str] = ()
+    ) -> None:
         held = (f"{name}://{CELL}/**" for name in subsystems)
         self._more = tuple(resource for resource in held if resource not in MODULE_RESOURCES)
+        self._administered = tuple(resource for resource in self._more if resource.partition(":")[0] in administered)
         self._sim = sim
         self._config = config
         self._serials = 0
@@ -184,10 +188,7 @@ class CredentialIssuer:
         other versions where there is Dayu, and to empty hosts where there is ECS, of instances, of databases or of
         routers."""
         resources = ("fuxi://cell/.machines", "nuwa://cell/.servers", "pangu://cell/.servers", "zhongkui://cell/**")
-        more = tuple(
-            resource for resource in self._more if resource.startswith(("ace://", "dayu://", "ecs://", "rds://"))
-        )
-        return self._credential("operator", (*resources, *more), ("admin",))
+        return self._credential("operator", (*resources, *self._administered), ("admin",))
 
     def _credential(self, subject: str, resources: tuple[str, ...], permissions: tuple[str, ...]) -> Credential:
         credential = self._credentials.get(subject)

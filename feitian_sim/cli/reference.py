@@ -41,9 +41,10 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 
         return [(metric.id, metric.unit, " ".join(metric.definition.split())) for metric in library()]
     if kind == "figures":
-        from feitian_sim.shennong.figures import FIGURES, GIVEN
+        from feitian_sim.scenario.subsystems import GAUGES
+        from feitian_sim.shennong.figures import FIGURES
 
-        return [(figure.name, figure.unit, figure.definition) for figure in (*FIGURES.values(), *GIVEN.values())]
+        return [(name, entry.unit, entry.definition) for table in (FIGURES, GAUGES) for name, entry in table.items()]
     if kind == "invariants":
         from feitian_sim.scenario.invariants import known_invariants
 

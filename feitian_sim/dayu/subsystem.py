@@ -16,6 +16,7 @@ def _first_with_disks(_: DayuConfig, layout: Layout) -> tuple[str, ...]:
 DAYU = Subsystem(
     name="dayu",
     config=DayuConfig,
+    administered=True,
     description="The deployment system: it installs and upgrades all others.",
     build="feitian_sim.dayu.wiring:DayuCell",
     roles={MASTER_ROLE: one_per_rack("servers", place=6), SOURCE_ROLE: _first_with_disks, NODE_ROLE: every_server},

@@ -159,10 +159,19 @@ class Subsystem:
     features: Callable[[Any, Collection[str]], Iterable[str]] = lambda config, names: ()
     #: Finds the work that had stopped making progress, in the tables of a finished run.
     stalled: Reference | None = None
+    #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.runtime.incident.Incident`.
+    timeline: Reference | None = None
     #: Whether it runs wherever the subsystems that it needs run, also when the scenario does not name it.
     automatic: bool = False
+    #: Whether the cell's operator has the permission ``admin`` on all its resources.
+    administered: bool = False
     #: Machines that begin without software (:attr:`feitian_sim.hardware.Machine.is_bare`), because it installs theirs.
     bare: Placement = lambda config, layout: ()
+
+    @property
+    def is_tenant_service(self) -> bool:
+        """Whether it is built on the platform. The platform's own subsystems need only Nuwa."""
+        return any(name != "nuwa" for name in self.needs)
 
 
 def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:

@@ -6,7 +6,7 @@ A file goes through these steps:
 1. :mod:`.source` reads YAML within bounds, keeps the position of every key and value, and merges ``extends`` and
    ``--set``.
 2. :mod:`.model` is the whole scenario as a pydantic model, with the keys of the table :mod:`.subsystems`.
-3. :mod:`.partial_scenario` keeps the valid parts of a scenario that has errors, so that all problems are reported at once.
+3. :mod:`.partial_scenario` keeps the valid parts of a scenario with errors, so that all problems are reported at once.
 4. :mod:`.lint` applies the rules that span several systems, and those that each subsystem declares in its ``lint.py``.
    :mod:`.custom_parts` checks the user's classes (``file.py:Class``).
 5. :mod:`.platform` builds a :class:`Platform` from what :func:`load` returns.

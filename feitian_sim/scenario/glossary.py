@@ -20,8 +20,8 @@ from feitian_sim.runtime.lint import nearest
 from feitian_sim.scenario.explain import Explanation, explain, explain_model, in_words, keys
 from feitian_sim.scenario.invariants import known_ids, known_invariants
 from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
-from feitian_sim.shennong.figures import FIGURES, GIVEN
+from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
+from feitian_sim.shennong.figures import FIGURES, subject_of
 
 #: Modules with facts whose names do not end in ``facts``.
 _OTHER_MODULES = ("kernel.simulation", "kernel.stalled", "kernel.unfinished")
@@ -59,8 +59,8 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         refusal = error
     if name in fact_kinds():
         found.append(_explain_facts(fact_kinds()[name]))
-    if figure := {**FIGURES, **GIVEN}.get(name):
-        found.append(Explanation(name, f"a figure of each {figure.of}", figure.unit, "", "", figure.definition))
+    if figure := FIGURES.get(name) or GAUGES.get(name):
+        found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
     for one in known_invariants():
         if one.id == name:
             kind = f"an invariant of {'recovery' if one.when == 'liveness' else 'safety'}"
@@ -85,7 +85,7 @@ def _is_key(section: str, name: str) -> bool:
 
 def _with_nearest(name: str, refusal: str) -> str:
     ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
-    near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids, *known_ids()])
+    near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GAUGES, *ids, *known_ids()])
     # The nearest key may be nearer still: it was looked for where the rest of the name leads.
     key = re.search(r"did you mean '([^']+)'", refusal)
     near = nearest(name, [one for one in (near, key and key[1]) if one])

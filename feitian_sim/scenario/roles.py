@@ -13,7 +13,6 @@ from feitian_sim.scenario.model import Scenario
 MASTER_ROLE = "pangu.master"
 NUWA_ROLE = "nuwa.server"
 PROXY_ROLE = "kuafu.proxy"
-_LOG_ROLES = (NUWA_ROLE, MASTER_ROLE, "dayu.master")
 
 
 def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
@@ -24,7 +23,7 @@ def roles(scenario: Scenario) -> Mapping[str, tuple[str, ...]]:
 def log_sizes(scenario: Scenario) -> dict[str, int]:
     """Each role whose processes form a replicated log, with the fewest members that it has at any time."""
     hosted = roles(scenario)
-    sizes = {role: len(hosted[role]) for role in _LOG_ROLES if role in hosted}
+    sizes = {role: len(hosted[role]) for system in scenario.subsystems for role in system.quorums if role in hosted}
     if scenario.nuwa is not None and NUWA_ROLE in sizes:
         sizes[NUWA_ROLE] = max(1, scenario.nuwa.fewest(sizes[NUWA_ROLE]))
     return sizes

@@ -85,25 +85,6 @@ _ALL = (
 #: All figures by name.
 FIGURES: Mapping[str, Figure] = MappingProxyType({figure.name: figure for figure in _ALL})
 
-#: Numbers that servers of the platform give of themselves (``Daemon.give``). Servers of other subsystems may give more.
-GIVEN: Mapping[str, Figure] = MappingProxyType(
-    {
-        figure.name: figure
-        for figure in (
-            Figure("pangu.chunks_at_risk_count", "", "Chunks that the active master repairs, or will repair."),
-            Figure("nuwa.sessions_count", "", "Sessions of clients that the server keeps."),
-            Figure("fuxi.instances_waiting_count", "", "Instances for which the active FuxiMaster has no machine yet."),
-            Figure("ecs.instances_waiting_count", "", "Instances of ECS for which the active master has no host yet."),
-            Figure("ecs.stolen_ratio", "", "Share of the processor time that a host's instances want and do not get."),
-            Figure("odps.queries_waiting_count", "", "Queries that wait for others of their project."),
-            Figure("ace.waiting_count", "", "Requests of users that a router of ACE has not answered yet."),
-            Figure("ace.errors_ratio", "", "Share of the requests that a router of ACE answered with an error."),
-            Figure("rds.lag_s", "s", "Largest lag of the standbys and replicas of databases on a host."),
-            Figure("rds.alone_count", "", "Primaries on a host that answer commits while their standby is missing."),
-        )
-    }
-)
-
 
 def subject_of(figure: str) -> Of:
     """The sort of a figure's subjects. Numbers that are not in the table are given by processes."""

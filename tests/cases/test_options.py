@@ -17,11 +17,15 @@ from feitian_sim.cli.main import invoke
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.scenario import Loaded, load, load_text
 from feitian_sim.scenario.lint.batched_limits import IGNORED_KEYS, left_out
-from feitian_sim.scenario.lint.ineffective_options import RULES
+from feitian_sim.scenario.lint.ineffective_options import RULES as GENERAL_RULES
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.platform.wiring import build
+from feitian_sim.services.ecs import lint as ecs_lint
+from feitian_sim.services.ots import lint as ots_lint
+from feitian_sim.services.rds import lint as rds_lint
 from feitian_sim.workloads.traces import FORMATS, INSTANCE_FORMATS
 
+RULES = (*GENERAL_RULES, *ots_lint.OPTION_RULES, *ecs_lint.OPTION_RULES, *rds_lint.OPTION_RULES)
 PACKAGE = Path(feitian_sim.__file__).parent
 BASE = """
 name: options
@@ -105,14 +109,6 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].shortest", *_trace("bytes", "shortest: 2s")),
     ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
     ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
-    ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
-    ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
-     "updateproportion: 0.5}]"),
-    ("load[0].disk_writes", "fuxi={}", "ecs={}",
-     "load=[{kind: ecs-instances, clients: 1, program: idle, disk_writes: 5}]"),
-    ("load[0].change_every", "fuxi={}", "ecs={}", "load=[{kind: ecs-instances, clients: 1, change_every: 5s}]"),
-    ("load[0].terminal_waits", *_database("replicas: 0"),
-     f"load=[{{kind: rds-oltp, database: db, {OPEN}, terminal_waits: false}}]"),
     ("fuxi.schedule.preemption", "fuxi={schedule: {preempts: false, preemption: largest}}"),
     ("fuxi.schedule.reclaim_every", "fuxi={schedule: {reclaim_every: 1s}}"),
     ("fuxi.jobs.blacklist.task_after", "fuxi={jobs: {blacklist: {enabled: false, task_after: 1}}}"),
@@ -122,12 +118,20 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].jobs[0].job.tasks.t.output.path", *_task("output: {path: /out}")),
     ("ots.hot.split_above", "fuxi={}", "ots={hot: {kind: leave-alone, split_above: 7/s}}"),
     ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
-    ("ecs.placement", "fuxi={}", "ecs={placement: worst-fit}",
-     f"load=[{{kind: instance-packing, format: {next(iter(INSTANCE_FORMATS))}, file: trace.csv}}]"),
-    ("rds.databases[0].cores", *_database("flavour: g-large, cores: 16")),
-    ("rds.databases[0].when_standby_silent", *_database("standby: false, when_standby_silent: wait")),
     ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
     ("faults[0].dark_for", "faults=[{kind: cluster-brownout, at: 1s, dark_for: 5s}]"),
+    ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
+    ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
+     "updateproportion: 0.5}]"),
+    ("load[0].disk_writes", "fuxi={}", "ecs={}",
+     "load=[{kind: ecs-instances, clients: 1, program: idle, disk_writes: 5}]"),
+    ("load[0].change_every", "fuxi={}", "ecs={}", "load=[{kind: ecs-instances, clients: 1, change_every: 5s}]"),
+    ("ecs.placement", "fuxi={}", "ecs={placement: worst-fit}",
+     f"load=[{{kind: instance-packing, format: {next(iter(INSTANCE_FORMATS))}, file: trace.csv}}]"),
+    ("load[0].terminal_waits", *_database("replicas: 0"),
+     f"load=[{{kind: rds-oltp, database: db, {OPEN}, terminal_waits: false}}]"),
+    ("rds.databases[0].cores", *_database("flavour: g-large, cores: 16")),
+    ("rds.databases[0].when_standby_silent", *_database("standby: false, when_standby_silent: wait")),
 )  # fmt: skip
 
 

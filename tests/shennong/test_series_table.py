@@ -8,7 +8,7 @@ from pathlib import Path
 
 import feitian_sim
 from feitian_sim.kernel import SECOND
-from feitian_sim.shennong.figures import GIVEN
+from feitian_sim.scenario.subsystems import GAUGES
 from feitian_sim.shennong.messages import Samples, Subscription, Wanted
 from feitian_sim.shennong.series import Reporting, SeriesTable
 
@@ -47,4 +47,4 @@ def test_the_numbers_that_servers_give_are_known() -> None:
     given = {
         name for file in sources for name in re.findall(r'daemon\.give\("([^"]+)"', file.read_text(encoding="utf-8"))
     }
-    assert given == set(GIVEN)
+    assert given == set(GAUGES)

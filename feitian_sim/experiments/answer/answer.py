@@ -74,7 +74,7 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     scenario = loaded.scenario
     ended = FactLookup(run_folder).requests()
     requests = {name: requests_of(tables, name, ended) for name in load_names(scenario.load)}
-    links = timeline(tables, {name: found for name, found in requests.items() if found is not None})
+    links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.subsystems)
     window = incident_window(tables, links)
     loads = []
     for name, found in requests.items():

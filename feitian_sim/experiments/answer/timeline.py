@@ -8,23 +8,21 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 
 import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.answer.requests import Requests
 from feitian_sim.experiments.rollouts.rollout_history import rollouts_of
-from feitian_sim.kernel.metric import Column, Floats, Tables, rows
+from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
-from feitian_sim.services.ecs.metrics import outages
-from feitian_sim.services.rds.metrics import failover_times
+from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves
+from feitian_sim.runtime.subsystem import Subsystem, resolved
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: A request is slow if it takes this many times the p99 before the incident, and longer than any request before it.
 _SLOW = 2.0
-#: A wave of failed or slow requests ends after this many seconds without another one.
-_QUIET_S = 30.0
-#: The last of this many links of a load stands for all of its remaining waves.
-_MAX_WAVES = 2
 #: The number of layers from which an incident gets the figure of layers.
 _MIN_LAYERS = 4
 _MAX_TARGETS = 3
@@ -42,31 +40,12 @@ class Link:
     cause: str
 
 
-@dataclass(frozen=True, slots=True)
-class _Incident:
-    """The facts of a run from its trigger on."""
-
-    run: Tables
-    requests: Mapping[str, Requests]
-    start_s: float
-    #: When the trigger ended.
-    end_s: float
-
-    def after(self, kind: str, **equal: object) -> dict[str, Column]:
-        """The facts of a kind since the trigger, of those with these values."""
-        found = rows(self.run.columns(kind), **equal)
-        if not found:
-            return {}
-        chosen = found["time_s"] >= self.start_s
-        return {name: column[chosen] for name, column in found.items()} if chosen.any() else {}
+_Layer = Callable[[Incident], Iterator[Span]]
 
 
-#: A link without its layer: (what, start, end, cause).
-_Span = tuple[str, float, float | None, str]
-_Layer = Callable[[_Incident], Iterator[_Span]]
-
-
-def timeline(run: Tables, requests: Mapping[str, Requests]) -> tuple[Link, ...]:
+def timeline(
+    run: Tables, requests: Mapping[str, Requests], subsystems: Sequence[Subsystem] = SUBSYSTEMS
+) -> tuple[Link, ...]:
     """The trigger, then the links by layer and by time; empty without a fault or a planned change.
 
     ``requests`` are those of each load, by its name.
@@ -75,9 +54,10 @@ def timeline(run: Tables, requests: Mapping[str, Requests]) -> tuple[Link, ...]:
     if not triggers:
         return ()
     trigger, *others = sorted(triggers, key=lambda link: link.start_s)
-    incident = _Incident(run, requests, trigger.start_s, run.duration_s if trigger.end_s is None else trigger.end_s)
+    incident = Incident(run, trigger.start_s, run.duration_s if trigger.end_s is None else trigger.end_s)
     links = [trigger, *others]
-    for layer, spans in _LAYERS.items():
+    services = {system.name.upper(): resolved(system.timeline) for system in subsystems if system.timeline}
+    for layer, spans in {**_LAYERS, **services, _USERS: partial(_users, loads=requests)}.items():
         for what, start_s, end_s, cause in sorted(spans(incident), key=lambda span: (span[1], span[2] or np.inf)):
             links.append(Link(layer, what, max(trigger.start_s, start_s), end_s, cause))
     return tuple(links)
@@ -143,7 +123,7 @@ def _operation(run: Tables) -> Link | None:
     ordered = run.columns("operations.ordered")
     if not ordered:
         return None
-    action, start_s = str(ordered["action"][0]), _first(ordered)
+    action, start_s = str(ordered["action"][0]), first_time(ordered)
     machines = list(dict.fromkeys(rows(ordered, action=action)["machine"].tolist()))
     return Link("operator", f"{action} {_listed(machines)}", start_s, start_s, "")
 
@@ -151,63 +131,46 @@ def _operation(run: Tables) -> Link | None:
 # Layers
 
 
-def _first(found: Mapping[str, Column], column: str = "time_s") -> float:
-    return float(found[column].min())
-
-
-def _last(found: Mapping[str, Column], column: str = "time_s") -> float:
-    return float(found[column].max())
-
-
-def _overall(what: str, start_s: Floats, end_s: Floats, cause: str) -> _Span:
-    """One span from the first start to the last end; an end at infinity is one that did not come."""
-    return what, float(start_s.min()), float(end_s.max()) if np.isfinite(end_s).all() else None, cause
-
-
-def _counted(count: int, noun: str) -> str:
-    return f"{count:,} {noun}{'' if count == 1 else 's'}"
-
-
-def _nuwa(incident: _Incident) -> Iterator[_Span]:
+def _nuwa(incident: Incident) -> Iterator[Span]:
     found = incident.after("replog.leader_absent", group="nuwa")
     if found:
-        yield "no leader", _first(found, "start_s"), _first(found), "until a new leader is elected"
+        yield "no leader", first_time(found, "start_s"), first_time(found), "until a new leader is elected"
 
 
-def _no_master(incident: _Incident, subsystem: str) -> Iterator[_Span]:
+def _no_master(incident: Incident, subsystem: str) -> Iterator[Span]:
     stopped = incident.after(f"{subsystem}.master_stopped")
     if stopped:
         ready_s = incident.run.column(f"{subsystem}.master_ready", "time_s")
-        later_s = ready_s[ready_s >= _first(stopped)]
+        later_s = ready_s[ready_s >= first_time(stopped)]
         end_s = float(later_s.min()) if len(later_s) else None
-        yield "no master", _first(stopped), end_s, "failover waits for its Nuwa session to end"
+        yield "no master", first_time(stopped), end_s, "failover waits for its Nuwa session to end"
 
 
-def _pangu(incident: _Incident) -> Iterator[_Span]:
+def _pangu(incident: Incident) -> Iterator[Span]:
     yield from _no_master(incident, "pangu")
     dead = incident.after("pangu.server_dead")
     if dead:
         yield (
             "detection",
             incident.start_s,
-            _first(dead),
-            f"{_counted(len(dead['time_s']), 'chunk server')} declared dead",
+            first_time(dead),
+            f"{counted(len(dead['time_s']), 'chunk server')} declared dead",
         )
     since_s, at_risk = (incident.run.column("pangu.at_risk", name) for name in ("since_s", "at_risk"))
     until_s = np.append(since_s[1:], np.inf)
     exposed = (at_risk > 0) & (until_s > incident.start_s) if len(since_s) else np.zeros(0, dtype=bool)
     if exposed.any():
-        yield _overall("chunks at risk", since_s[exposed], until_s[exposed], "until full redundancy")
+        yield overall_span("chunks at risk", since_s[exposed], until_s[exposed], "until full redundancy")
     repairs = incident.after("pangu.repair")
     if repairs and (started := repairs["started_s"] >= incident.start_s).any():
-        cause = f"{_counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
+        cause = f"{counted(int(repairs['chunks'][started].sum()), 'replica')} copied"
         if missing := _under_replicated_at_end(incident):
             cause += f", {missing:,} left when the fault ended"
-        end_s = None if incident.run.last("pangu.at_risk", "at_risk") else _last(repairs)
+        end_s = None if incident.run.last("pangu.at_risk", "at_risk") else last_time(repairs)
         yield "re-replication", float(repairs["started_s"][started].min()), end_s, cause
 
 
-def _under_replicated_at_end(incident: _Incident) -> int:
+def _under_replicated_at_end(incident: Incident) -> int:
     """The under-replicated chunks at the last sample of a fault that has ended. Servers that return bring theirs."""
     missing = missing_over_time(incident.run)
     if missing is None or incident.end_s >= incident.run.duration_s:
@@ -217,110 +180,50 @@ def _under_replicated_at_end(incident: _Incident) -> int:
     return int(during[-1]) if len(during) else 0
 
 
-def _fuxi(incident: _Incident) -> Iterator[_Span]:
+def _fuxi(incident: Incident) -> Iterator[Span]:
     yield from _no_master(incident, "fuxi")
     lost = incident.after("fuxi.machine_lost")
     if lost:
-        yield "detection", incident.start_s, _first(lost), f"{_counted(len(lost['time_s']), 'machine')} declared lost"
+        yield "detection", incident.start_s, first_time(lost), f"{counted(len(lost['time_s']), 'machine')} declared lost"
     ended = incident.after("fuxi.instance_ended")
     if ended:
         rerun = ended["ok"] & ((ended["attempt"] % 100 > 1) | ended["backup"]) & (ended["began_s"] >= incident.start_s)
         if rerun.any():
-            cause = f"{_counted(int(rerun.sum()), 'instance')} lost or late"
+            cause = f"{counted(int(rerun.sum()), 'instance')} lost or late"
             yield "reruns", float(ended["began_s"][rerun].min()), float(ended["time_s"][rerun].max()), cause
 
 
-def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) -> float | None:
-    """When the last thing in ``gone`` returned; None if one did not. ``key`` is the column that names each thing."""
-    latest_s = 0.0
-    for name, gone_s in zip(gone[key].tolist(), gone["time_s"].tolist(), strict=True):
-        later_s = back["time_s"][(back[key] == name) & (back["time_s"] >= gone_s)] if back else ()
-        if not len(later_s):
-            return None
-        latest_s = max(latest_s, float(np.min(later_s)))
-    return latest_s
-
-
-def _partitions(incident: _Incident) -> Iterator[_Span]:
-    lost = incident.after("fuxi.partition_unloaded", why=("died", "lease"))
-    if lost:
-        cause = f"{_counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"
-        yield "partitions down", _first(lost), _back_s(lost, incident.after("fuxi.partition_loaded"), "partition"), cause
-
-
-def _instances(incident: _Incident) -> Iterator[_Span]:
-    down_s, back_s = outages(incident.run)
-    if (since := down_s >= incident.start_s).any():
-        cause = f"{_counted(int(since.sum()), 'outage')}, until reachable or rebooted"
-        yield _overall("VMs down", down_s[since], back_s[since], cause)
-    if stalls := incident.after("ecs.disk_stalled"):
-        cause = f"{_counted(len(np.unique(stalls['instance'])), 'VM')} waited for Pangu"
-        yield _overall("disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), cause)
-
-
-def _databases(incident: _Incident) -> Iterator[_Span]:
-    failovers = [times_s for times_s in failover_times(incident.run) if times_s[0] >= incident.start_s]
-    if failovers:
-        lost_s, _, served_s = np.array(failovers).T
-        yield _overall("no primary", lost_s, served_s, f"{_counted(len(failovers), 'failover')}: lease expiry, promotion")
-
-
-def _applications(incident: _Incident) -> Iterator[_Span]:
-    pages = incident.after("ace.page")
-    if pages and (retried := pages["tries"] > 1).any():
-        cause = f"{_counted(int(retried.sum()), 'page')} sent to another instance"
-        yield from _waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: cause, max_waves=1)
-
-
-def _users(incident: _Incident) -> Iterator[_Span]:
-    for load, requests in incident.requests.items():
+def _users(incident: Incident, loads: Mapping[str, Requests]) -> Iterator[Span]:
+    for load, requests in loads.items():
         yield from _load(incident, load, requests)
 
 
-def _load(incident: _Incident, load: str, requests: Requests) -> Iterator[_Span]:
+def _load(incident: Incident, load: str, requests: Requests) -> Iterator[Span]:
     """The waves of failed requests of one load, and of those that took much longer than before the incident."""
     start_s, end_s, since = requests.start_s, requests.end_s, requests.end_s >= incident.start_s
     failed = since & requests.failed
-    yield from _waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{_counted(n, 'request')} failed")
+    yield from waves(f"{load}: errors", start_s[failed], end_s[failed], lambda n: f"{counted(n, 'request')} failed")
     settled_s = incident.run.warmup_s if incident.run.warmup_s < incident.start_s else 0.0
     usual_s = requests.latency_s[~since & ~requests.failed & (start_s >= settled_s)]
     if len(usual_s):
         limit_s = max(_SLOW * float(np.quantile(usual_s, 0.99)), float(usual_s.max()))
         slow = since & ~requests.failed & (requests.latency_s > limit_s)
         cause = f"took over {format_seconds(limit_s)}"
-        yield from _waves(f"{load}: slow", start_s[slow], end_s[slow], lambda n: f"{_counted(n, 'request')} {cause}")
+        yield from waves(f"{load}: slow", start_s[slow], end_s[slow], lambda n: f"{counted(n, 'request')} {cause}")
 
 
-def _waves(
-    what: str, start_s: Floats, end_s: Floats, cause: Callable[[int], str], max_waves: int = _MAX_WAVES
-) -> Iterator[_Span]:
-    """Requests grouped into waves with quiet time between them; ``cause`` describes a wave by its number of requests."""
-    if not len(start_s):
-        return
-    order = np.argsort(start_s, kind="stable")
-    start_s, end_s = start_s[order], np.maximum.accumulate(end_s[order])
-    breaks = np.flatnonzero(start_s[1:] > end_s[:-1] + _QUIET_S) + 1
-    for wave in np.split(np.arange(len(start_s)), breaks[: max_waves - 1]):
-        yield _overall(what, start_s[wave], end_s[wave], cause(len(wave)))
-
-
-def _alarms(incident: _Incident) -> Iterator[_Span]:
+def _alarms(incident: Incident) -> Iterator[Span]:
     fired = incident.after("shennong.alarm_fired")
     if fired:
-        resolved = incident.after("shennong.alarm_resolved")
-        yield "detection", incident.start_s, _first(fired), "until the first alarm"
-        yield "alarms", _first(fired), _last(resolved) if resolved else None, _counted(len(fired["time_s"]), "alarm")
+        ended = incident.after("shennong.alarm_resolved")
+        yield "detection", incident.start_s, first_time(fired), "until the first alarm"
+        yield "alarms", first_time(fired), last_time(ended) if ended else None, counted(len(fired["time_s"]), "alarm")
 
 
-#: From the bottom to the top.
+#: The layers of the platform, from the bottom to the top. Services declare theirs in ``Subsystem.timeline``.
 _LAYERS: Mapping[str, _Layer] = {
     "Nuwa": _nuwa,
     "Pangu": _pangu,
     "Fuxi": _fuxi,
     _MONITORING: _alarms,
-    "OTS": _partitions,
-    "ECS": _instances,
-    "RDS": _databases,
-    "ACE": _applications,
-    _USERS: _users,
 }

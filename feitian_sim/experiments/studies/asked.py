@@ -10,11 +10,21 @@ from collections.abc import Iterable, Sequence
 
 from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.kernel.metric import Metric
+from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 #: The most panels that can be read on one page.
 MOST = 6
 #: Subsystems in order of what users notice first, for a scenario whose expectations and axes name none.
-_PARTS = ("fuxi", "pangu", "workloads", "nuwa", "kuafu", "zhongkui", "hardware")
+_PARTS = (
+    *(system.name for system in reversed(SUBSYSTEMS) if system.is_tenant_service),
+    "fuxi",
+    "pangu",
+    "workloads",
+    "nuwa",
+    "kuafu",
+    "zhongkui",
+    "hardware",
+)
 
 
 def asked(

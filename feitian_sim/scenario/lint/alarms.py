@@ -12,9 +12,9 @@ from feitian_sim.runtime.lint import KeyPath, Problem, suggestion
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.roles import roles
 from feitian_sim.scenario.source.schema_walk import branches
-from feitian_sim.scenario.subsystems import SUBSYSTEMS
+from feitian_sim.scenario.subsystems import GAUGES, SUBSYSTEMS
 from feitian_sim.shennong.alarms import silencers
-from feitian_sim.shennong.figures import FIGURES, GIVEN, subject_of
+from feitian_sim.shennong.figures import FIGURES, subject_of
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import RuleOptions
 from feitian_sim.shennong.rules.threshold import ThresholdRule
@@ -39,7 +39,7 @@ def rules_have_figures(draft: Draft) -> Iterator[Problem]:
         named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
         for key, figure in named:
             if figure not in FIGURES and not _is_given(figure, parts):
-                known = [*FIGURES, *(name for name in GIVEN if _is_given(name, parts))]
+                known = [*FIGURES, *(name for name in GAUGES if _is_given(name, parts))]
                 message = f"nobody reports the figure {figure!r}{suggestion(figure, known)}"
                 yield draft.problem((*_RULES, place, key), message)
             elif subject_of(figure) not in ("machine", subject_of(rule.figure)):
@@ -54,7 +54,7 @@ def _is_given(figure: str, parts: Container[str]) -> bool:
     """Whether servers of one of these subsystems give the number. What those of others than the platform's give is not
     known."""
     of, _, name = figure.partition(".")
-    return of in parts and bool(name) and (figure in GIVEN or of not in [one.name for one in SUBSYSTEMS])
+    return of in parts and bool(name) and (figure in GAUGES or of not in [one.name for one in SUBSYSTEMS])
 
 
 def rules_have_samples(draft: Draft) -> Iterator[Problem]:

@@ -153,7 +153,8 @@ class Platform:
         self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
         self._utilization = Utilization(self.datacenter)
         self.sim.final_probes.append(self._utilization.emit)
-        self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs)
+        administered = [subsystem.name for subsystem in scenario.subsystems if subsystem.administered]
+        self.identities = CredentialIssuer(self.sim, scenario.zhongkui, configs, administered)
         self.authorizer = Authorizer(
             self.sim, scenario.zhongkui, self.identities, lambda name: self.datacenter.machine(name).clock
         )

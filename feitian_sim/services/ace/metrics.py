@@ -3,11 +3,24 @@
 from __future__ import annotations
 
 import math
+from collections.abc import Iterator
 
 import numpy as np
 
 from feitian_sim.kernel.intervals import lengths, longest_pause
-from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Measured, Metric, Tables, count, lasted, ratio, rows
+from feitian_sim.kernel.metric import (
+    AtLeast,
+    Durations,
+    Floats,
+    Measured,
+    Metric,
+    Tables,
+    count,
+    lasted,
+    ratio,
+    rows,
+)
+from feitian_sim.runtime.incident import Incident, Span, counted, waves
 
 _PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
@@ -218,3 +231,11 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
 )
+
+
+def incident_spans(incident: Incident) -> Iterator[Span]:
+    """The layer of ACE in the timeline of an incident: requests that routers sent to another instance."""
+    pages = incident.after("ace.page")
+    if pages and (retried := pages["tries"] > 1).any():
+        cause = f"{counted(int(retried.sum()), 'page')} sent to another instance"
+        yield from waves("retries", pages["start_s"][retried], pages["time_s"][retried], lambda _: cause, max_waves=1)

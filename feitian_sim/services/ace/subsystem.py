@@ -11,6 +11,7 @@ from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 ACE = Subsystem(
     name="ace",
     config=AceConfig,
+    administered=True,
     description="The application engine: web applications that follow their load.",
     lint="feitian_sim.services.ace.lint:ERRORS",
     warnings="feitian_sim.services.ace.lint:WARNINGS",
@@ -30,5 +31,6 @@ ACE = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ace.messages:refusals_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ace.wiring:build",
 )

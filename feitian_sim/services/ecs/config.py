@@ -9,7 +9,6 @@ from pydantic import Field, model_validator
 
 from feitian_sim.fuxi.job.description import ResourceConfig
 from feitian_sim.hardware import ClusterConfig
-from feitian_sim.hardware.config import ClusterConfig
 from feitian_sim.kernel import Bandwidth, Duration, Size, StrictModel, written
 from feitian_sim.kernel.units import format_size
 from feitian_sim.runtime.lint import KeyPath

@@ -11,6 +11,7 @@ import numpy as np
 from feitian_sim.hardware.metrics import JOULES_PER_KWH, energy_kwh
 from feitian_sim.kernel.intervals import Interval, lengths, merged
 from feitian_sim.kernel.metric import Floats, Measured, Metric, Tables, count, lasted, ratio, total
+from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, TIMEOUT
 
 _REQUESTED, _SAMPLED, _MIGRATED = "ecs.instance_requested", "ecs.sampled", "ecs.migrated"
@@ -352,3 +353,16 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
 )
+
+
+def incident_spans(incident: Incident) -> Iterator[Span]:
+    """The layer of ECS in the timeline of an incident: outages of instances, and stalls of their disks."""
+    down_s, back_s = outages(incident.run)
+    if (since := down_s >= incident.start_s).any():
+        cause = f"{counted(int(since.sum()), 'outage')}, until reachable or rebooted"
+        yield overall_span("VMs down", down_s[since], back_s[since], cause)
+    if stalls := incident.after("ecs.disk_stalled"):
+        cause = f"{counted(len(np.unique(stalls['instance'])), 'VM')} waited for Pangu"
+        yield overall_span(
+            "disk stalls", stalls["start_s"], np.where(stalls["has_ended"], stalls["time_s"], np.inf), cause
+        )

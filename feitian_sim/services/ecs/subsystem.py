@@ -12,6 +12,7 @@ from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 ECS = Subsystem(
     name="ecs",
     config=EcsConfig,
+    administered=True,
     description="The compute service: virtual machines for rent.",
     lint="feitian_sim.services.ecs.lint:ERRORS",
     warnings="feitian_sim.services.ecs.lint:WARNINGS",
@@ -36,5 +37,6 @@ ECS = Subsystem(
     metrics=metrics.METRICS,
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ecs.messages:refusals_in",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ecs.wiring:EcsCell",
 )

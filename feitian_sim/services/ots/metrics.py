@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Mapping
+
 import numpy as np
 
-from feitian_sim.kernel.metric import Measured, Metric, Tables, total
+from feitian_sim.kernel.metric import Column, Measured, Metric, Tables, total
+from feitian_sim.runtime.incident import Incident, Span, counted, first_time
 from feitian_sim.services.ots import storage_metrics
 from feitian_sim.services.ots.errors import ALREADY_EXIST
 from feitian_sim.services.ots.messages import CONDITION_FAILED
@@ -39,3 +42,27 @@ METRICS: tuple[Metric, ...] = (
     ),
     *storage_metrics.METRICS,
 )
+
+
+def _back_s(gone: Mapping[str, Column], back: Mapping[str, Column], key: str) -> float | None:
+    """When the last thing in ``gone`` returned; None if one did not. ``key`` is the column that names each thing."""
+    latest_s = 0.0
+    for name, gone_s in zip(gone[key].tolist(), gone["time_s"].tolist(), strict=True):
+        later_s = back["time_s"][(back[key] == name) & (back["time_s"] >= gone_s)] if back else ()
+        if not len(later_s):
+            return None
+        latest_s = max(latest_s, float(np.min(later_s)))
+    return latest_s
+
+
+def incident_spans(incident: Incident) -> Iterator[Span]:
+    """The layer of OTS in the timeline of an incident: partitions that lost their worker, until they are loaded again."""
+    lost = incident.after("fuxi.partition_unloaded", why=("died", "lease"))
+    if lost:
+        cause = f"{counted(len(np.unique(lost['partition'])), 'partition')} to load on other workers"
+        yield (
+            "partitions down",
+            first_time(lost),
+            _back_s(lost, incident.after("fuxi.partition_loaded"), "partition"),
+            cause,
+        )

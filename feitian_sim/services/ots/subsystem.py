@@ -19,5 +19,6 @@ OTS = Subsystem(
     metrics=metrics.METRICS,
     refusals=(CONDITION_FAILED, ELSEWHERE),
     refusals_in="feitian_sim.services.ots.messages:refusals_in",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ots.wiring:OtsCell",
 )

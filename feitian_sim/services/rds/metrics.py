@@ -9,6 +9,7 @@ import numpy as np
 
 from feitian_sim.kernel.intervals import lengths, longest_pause
 from feitian_sim.kernel.metric import Column, Durations, Floats, Measured, Metric, Tables, count, lasted, rows
+from feitian_sim.runtime.incident import Incident, Span, counted, overall_span
 from feitian_sim.services.ecs.metrics import unreachable_hosts
 from feitian_sim.services.rds.errors import RETRIABLE, UNKNOWN_FATE
 
@@ -320,3 +321,13 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
 )
+
+
+def incident_spans(incident: Incident) -> Iterator[Span]:
+    """The layer of RDS in the timeline of an incident: failovers, until the new primary serves."""
+    failovers = [times_s for times_s in failover_times(incident.run) if times_s[0] >= incident.start_s]
+    if failovers:
+        lost_s, _, served_s = np.array(failovers).T
+        yield overall_span(
+            "no primary", lost_s, served_s, f"{counted(len(failovers), 'failover')}: lease expiry, promotion"
+        )

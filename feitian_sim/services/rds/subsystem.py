@@ -11,6 +11,7 @@ from feitian_sim.services.rds.ports import AGENT_ROLE
 RDS = Subsystem(
     name="rds",
     config=RdsConfig,
+    administered=True,
     description="Relational databases.",
     lint="feitian_sim.services.rds.lint:ERRORS",
     warnings="feitian_sim.services.rds.lint:WARNINGS",
@@ -28,5 +29,6 @@ RDS = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.rds.messages:refusals_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.rds.wiring:build",
 )

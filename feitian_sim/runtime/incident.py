@@ -1,0 +1,70 @@
+"""An incident in the facts of a run, and helpers with which each system describes its layer of the timeline."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass
+
+import numpy as np
+
+from feitian_sim.kernel.metric import Column, Floats, Tables, rows
+
+#: A wave of failed or slow requests ends after this many seconds without another one.
+_QUIET_S = 30.0
+#: The last of this many links of a load stands for all of its remaining waves.
+_MAX_WAVES = 2
+
+
+@dataclass(frozen=True, slots=True)
+class Incident:
+    """The facts of a run from its trigger on."""
+
+    run: Tables
+    start_s: float
+    #: When the trigger ended.
+    end_s: float
+
+    def after(self, kind: str, **equal: object) -> dict[str, Column]:
+        """The facts of a kind since the trigger, of those with these values."""
+        found = rows(self.run.columns(kind), **equal)
+        if not found:
+            return {}
+        chosen = found["time_s"] >= self.start_s
+        return {name: column[chosen] for name, column in found.items()} if chosen.any() else {}
+
+
+#: A link without its layer: (what, start, end, cause).
+Span = tuple[str, float, float | None, str]
+
+
+def first_time(found: Mapping[str, Column], column: str = "time_s") -> float:
+    """The earliest time in a column."""
+    return float(found[column].min())
+
+
+def last_time(found: Mapping[str, Column], column: str = "time_s") -> float:
+    """The latest time in a column."""
+    return float(found[column].max())
+
+
+def overall_span(what: str, start_s: Floats, end_s: Floats, cause: str) -> Span:
+    """One span from the first start to the last end; an end at infinity is one that did not come."""
+    return what, float(start_s.min()), float(end_s.max()) if np.isfinite(end_s).all() else None, cause
+
+
+def counted(count: int, noun: str) -> str:
+    """A count with its noun, such as ``3 replicas``."""
+    return f"{count:,} {noun}{'' if count == 1 else 's'}"
+
+
+def waves(
+    what: str, start_s: Floats, end_s: Floats, cause: Callable[[int], str], max_waves: int = _MAX_WAVES
+) -> Iterator[Span]:
+    """Requests grouped into waves with quiet time between them; ``cause`` describes a wave by its number of requests."""
+    if not len(start_s):
+        return
+    order = np.argsort(start_s, kind="stable")
+    start_s, end_s = start_s[order], np.maximum.accumulate(end_s[order])
+    breaks = np.flatnonzero(start_s[1:] > end_s[:-1] + _QUIET_S) + 1
+    for wave in np.split(np.arange(len(start_s)), breaks[: max_waves - 1]):
+        yield overall_span(what, start_s[wave], end_s[wave], cause(len(wave)))
