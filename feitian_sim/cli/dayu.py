@@ -21,8 +21,8 @@ from feitian_sim.trust import Trust, trusting
 if TYPE_CHECKING:
     from feitian_sim.dayu.config import Answer
     from feitian_sim.dayu.plan import Batch
+    from feitian_sim.experiments.results.rollout_history import OpenGate, RolloutHistory
     from feitian_sim.experiments.rollouts.rollout import Source, Steered
-    from feitian_sim.experiments.rollouts.rollout_history import OpenGate, RolloutHistory
     from feitian_sim.scenario.rollouts import PlannedRollout
 
 ANSWERS = ("go", "pause", "rollback", "stop")
@@ -344,7 +344,7 @@ def _outcome(rollout: RolloutHistory) -> str:
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
     """Rows of a rollout, one for all batches of a role that went alike. Packages that arrived are left out."""
     from feitian_sim.dayu.plan import PACKAGE
-    from feitian_sim.experiments.rollouts.rollout_history import reached
+    from feitian_sim.experiments.results.rollout_history import reached
 
     shown = [batch for batch in rollout.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     for (role, version, verdict, found), same in groupby(

@@ -14,9 +14,9 @@ from operator import attrgetter
 from typing import Any
 
 from feitian_sim.experiments.answer import text as answer_text
+from feitian_sim.experiments.answer.asked import part_of
 from feitian_sim.experiments.answer.phases import phases
-from feitian_sim.experiments.rollouts.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
-from feitian_sim.experiments.studies.asked import part_of
+from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached, rollouts_of
 from feitian_sim.kernel.number_format import format_quantity, format_seconds
 from feitian_sim.report.figure_builder import Drawing
 from feitian_sim.report.gallery import Gallery, by_relevance

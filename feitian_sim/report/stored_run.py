@@ -11,9 +11,9 @@ from typing import Any
 
 import numpy as np
 
-from feitian_sim.experiments.replay.fact_lookup import FactLookup, LoadRequests
 from feitian_sim.experiments.replay.why import chosen
 from feitian_sim.experiments.results.confinement import confined
+from feitian_sim.experiments.results.fact_lookup import FactLookup, LoadRequests
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel import EnvironmentRefusal, ScenarioError

@@ -7,11 +7,16 @@ number is marked ``calibrated``, since a fitted number proves less.
 
 from __future__ import annotations
 
+import re
+from pathlib import Path
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
 
+from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.config_types import Ratio, StrictModel
+from feitian_sim.kernel.units import parse_value
+from feitian_sim.scenario.metrics import library
 
 
 class Tolerance(StrictModel):
@@ -256,3 +261,35 @@ class ValidationConfig(StrictModel):
         default=(), description="Numbers of the same sources that cannot be expressed, each with the reason."
     )
     quick: bool = Field(default=True, description="Whether `validate --quick` includes it: under 10 s of wall time.")
+
+
+_NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
+
+
+def reference_of(path: Path, published: Published) -> float:
+    """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
+    return parse_published(path, published, published.published)
+
+
+def parse_published(path: Path, published: Published, text: str) -> float:
+    """A value of this quantity in the unit of its metric. Raises ScenarioError when it cannot be read."""
+    try:
+        if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
+            # A time to data loss needs a power of ten, and is too long for the clock.
+            return float(found[1]) * parse_value(f"1{found[2]}", unit_of(published), published.quantity)
+        # Zero needs no unit.
+        return 0.0 if text == "0" else parse_value(text, unit_of(published), published.quantity)
+    except ValueError as error:
+        raise ScenarioError(f"{path}: validation: {error}") from None
+
+
+def unit_of(published: Published) -> str:
+    """The unit in which the quantity is compared."""
+    if published.is_share:
+        return "ratio"
+    if published.estimate is not None:
+        return published.estimate.unit
+    if published.metric is None:
+        return "s" if published.table is not None and published.table.column.endswith("_s") else ""
+    metric, _ = library().split(published.metric)
+    return metric.unit_of(published.metric)

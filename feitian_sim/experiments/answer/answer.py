@@ -9,11 +9,11 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
+from feitian_sim.experiments.answer.goals import main_values, value_names
 from feitian_sim.experiments.answer.requests import WindowStats, requests_of
 from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
-from feitian_sim.experiments.replay.fact_lookup import FactLookup
-from feitian_sim.experiments.studies.goals import main_values, value_names
+from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names

@@ -12,7 +12,7 @@ from dataclasses import dataclass
 import numpy as np
 import numpy.typing as npt
 
-from feitian_sim.experiments.replay.fact_lookup import LoadRequests
+from feitian_sim.experiments.results.fact_lookup import LoadRequests
 from feitian_sim.kernel.metric import AtLeast, Durations, Floats, Tables, rows
 from feitian_sim.runtime.load_requests import NOT_REQUESTS
 

@@ -14,7 +14,7 @@ import numpy as np
 
 from feitian_sim.experiments.answer.phases import fault_windows, missing_over_time
 from feitian_sim.experiments.answer.requests import Requests
-from feitian_sim.experiments.rollouts.rollout_history import rollouts_of
+from feitian_sim.experiments.results.rollout_history import rollouts_of
 from feitian_sim.kernel.metric import Tables, rows
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.runtime.incident import Incident, Span, counted, first_time, last_time, overall_span, waves

@@ -17,11 +17,10 @@ from typing import Any
 
 from feitian_sim.experiments.durability.assessment import Assessment, checked_horizon_ns
 from feitian_sim.experiments.durability.figures import FIGURES, loss_figures, run_figures
-from feitian_sim.experiments.replay.repetition import recorded_dirs
 from feitian_sim.experiments.results import manifest
 from feitian_sim.experiments.results.confinement import text_file, write_file
 from feitian_sim.experiments.results.store import building, refusing
-from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs
+from feitian_sim.experiments.results.stored_scenario import copy_inputs, input_dirs, recorded_dirs
 from feitian_sim.experiments.results.summary import write_json
 from feitian_sim.experiments.runs.run import copy_own_classes
 from feitian_sim.experiments.studies.study import Axes, Point, axes_of, points_of

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from feitian_sim.experiments.results.confinement import confined
 from feitian_sim.experiments.results.reader import BASE, Results
-from feitian_sim.experiments.results.stored_scenario import load_stored
+from feitian_sim.experiments.results.stored_scenario import load_stored, recorded_dirs
 from feitian_sim.experiments.runs.run_folder import run_folder
 from feitian_sim.experiments.studies.study import points_of
 from feitian_sim.kernel import EnvironmentRefusal
@@ -63,11 +63,6 @@ def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> lis
     """As :func:`loaded_again`, for the settings of several points; the error has the problems of all."""
     path = results.directory / "scenario.resolved.yaml"
     return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
-
-
-def recorded_dirs(manifest: Mapping[str, Any]) -> list[Path]:
-    """The folders in which the original run searched for its input files, according to its manifest."""
-    return [Path(folder) for folder in (manifest["base_dir"], *manifest.get("data_dirs", ()))]
 
 
 def check_repeated(results: Results, one: Made, digest: str) -> None:

@@ -13,8 +13,8 @@ from typing import Any, Literal
 import numpy as np
 
 from feitian_sim.experiments.replay.cause_lines import Hop, Line, all_lines, folded_lines, hops_of, words
-from feitian_sim.experiments.replay.fact_lookup import FactLookup, Told
 from feitian_sim.experiments.replay.repetition import Made, check_repeated, loaded_again, made
+from feitian_sim.experiments.results.fact_lookup import FactLookup, Told
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.experiments.runs.progress import Listener, ProgressReporter
 from feitian_sim.experiments.runs.single_run import Done, run_once

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
 from feitian_sim.experiments.results.confinement import make_folder, write_file
 from feitian_sim.kernel import ScenarioError
@@ -59,3 +60,8 @@ def _only_in_recorded(
             for file in [folder / name for folder in recorded if (folder / name).is_file()][:1]:
                 message = f"{file} is outside the results folder and the data folders: {NEEDS_TRUST}"
                 yield Problem(Position(str(path)), message)
+
+
+def recorded_dirs(manifest: Mapping[str, Any]) -> list[Path]:
+    """The folders in which the original run searched for its input files, according to its manifest."""
+    return [Path(folder) for folder in (manifest["base_dir"], *manifest.get("data_dirs", ()))]

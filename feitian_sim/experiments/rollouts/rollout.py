@@ -21,14 +21,14 @@ from feitian_sim.dayu.plan import Batch
 from feitian_sim.experiments.results.confinement import check_tree, child, remove, write_file
 from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.reader import Results
-from feitian_sim.experiments.results.store import probe, refusing
-from feitian_sim.experiments.rollouts.rollout_history import (
+from feitian_sim.experiments.results.rollout_history import (
     OpenGate,
     RolloutHistory,
     gates_judged,
     open_gate,
     rollouts_of,
 )
+from feitian_sim.experiments.results.store import probe, refusing
 from feitian_sim.experiments.runs.progress import Listener
 from feitian_sim.experiments.runs.run import Experiment, Options, Render, run_loaded
 from feitian_sim.kernel import SECOND, EnvironmentRefusal, ScenarioError

@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from feitian_sim.experiments.answer.goals import Goal, goal_of, ranked, value_names
 from feitian_sim.experiments.bottleneck import compare_bottlenecks
 from feitian_sim.experiments.results.confinement import text_file
 from feitian_sim.experiments.results.manifest import SCHEMA_VERSION, RunRecord
@@ -17,7 +18,6 @@ from feitian_sim.experiments.results.statistics import Estimate, mean, wilson
 from feitian_sim.experiments.results.summary import Verdict, expectation_row, plain
 from feitian_sim.experiments.studies.comparison_answer import answer_of
 from feitian_sim.experiments.studies.comparison_table import expectation_label
-from feitian_sim.experiments.studies.goals import Goal, goal_of, ranked, value_names
 from feitian_sim.experiments.studies.paired import Difference, difference, interval_of
 from feitian_sim.kernel.metric import AtLeast, Metric, most
 from feitian_sim.scenario.metrics import MetricTable, declared

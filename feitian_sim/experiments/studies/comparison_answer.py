@@ -10,9 +10,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
+from feitian_sim.experiments.answer.goals import Goal
 from feitian_sim.experiments.results.summary import Verdict
 from feitian_sim.experiments.studies.comparison_table import expectation_label
-from feitian_sim.experiments.studies.goals import Goal
 from feitian_sim.kernel.metric import most
 from feitian_sim.kernel.number_format import format_quantity
 

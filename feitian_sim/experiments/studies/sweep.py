@@ -16,6 +16,8 @@ from pathlib import Path
 from time import monotonic
 from typing import Any
 
+from feitian_sim.experiments.answer.asked import asked
+from feitian_sim.experiments.answer.goals import value_names
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import check_tree, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
@@ -26,15 +28,13 @@ from feitian_sim.experiments.runs.executors import Engine, HereEngine
 from feitian_sim.experiments.runs.run import copy_own_classes
 from feitian_sim.experiments.runs.run_folder import read_record, remove_unfinished
 from feitian_sim.experiments.runs.task import Outcome
-from feitian_sim.experiments.studies.asked import asked
 from feitian_sim.experiments.studies.comparison import Comparison, Reference, comparison_of
-from feitian_sim.experiments.studies.goals import value_names
 from feitian_sim.experiments.studies.study import PLAN, Axes, Point, Study, planned, said, study_of
-from feitian_sim.experiments.validation.validate import reference_of
 from feitian_sim.kernel import SECOND, EnvironmentRefusal
 from feitian_sim.kernel.units import parse_numbers
 from feitian_sim.scenario.metrics import declared, library
 from feitian_sim.scenario.model import ExpectedFailure
+from feitian_sim.scenario.validation_config import reference_of
 from feitian_sim.trust import replaying
 
 #: Draws the figures of a sweep's folder into it; returns the files written. Passed in from the layer above.

@@ -24,14 +24,20 @@ from feitian_sim.kernel.data_files import check_columns, find_data_file, open_te
 from feitian_sim.kernel.metric import AtLeast, Tables, most
 from feitian_sim.kernel.units import parse_value
 from feitian_sim.scenario import Loaded, load
-from feitian_sim.scenario.metrics import library
-from feitian_sim.scenario.validation_config import DurabilityEstimate, Published, TableOracle, ValidationConfig
+from feitian_sim.scenario.validation_config import (
+    DurabilityEstimate,
+    Published,
+    TableOracle,
+    ValidationConfig,
+    parse_published,
+    reference_of,
+    unit_of,
+)
 
 #: Changes to the scenario file, in the form of ``--set``.
 Variant = tuple[str, ...]
 Warn = Callable[[str], object]
 FAILED, GAP, LEFT_OUT = "FAILED", "gap", "left out"
-_NUMBER_AND_UNIT = re.compile(r"([0-9]+(?:\.[0-9]*)?(?:e[+-]?[0-9]+)?)([A-Za-z]*)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -245,7 +251,7 @@ def _more(one: float, other: float, is_share: bool) -> float:
 def _validated(
     loaded: Loaded, published: Published, values: list[float], left_out: str | None = None, error: float = 0.0
 ) -> Validated:
-    unit = _unit(published)
+    unit = unit_of(published)
     reference = reference_of(loaded.path, published)
     simulated = mean(values) if values else None
     allowed = _allowed(published, reference, unit, values)
@@ -274,35 +280,8 @@ def _validated(
     )
 
 
-def reference_of(path: Path, published: Published) -> float:
-    """The published number in the unit of the metric. Raises ScenarioError when it cannot be read."""
-    return _parsed(path, published, published.published)
-
-
 def _accepted(path: Path, published: Published) -> float | None:
-    return None if published.known_gap is None else _parsed(path, published, published.known_gap.simulated)
-
-
-def _parsed(path: Path, published: Published, text: str) -> float:
-    try:
-        if published.estimate is not None and (found := _NUMBER_AND_UNIT.fullmatch(text)):
-            # A time to data loss needs a power of ten, and is too long for the clock.
-            return float(found[1]) * parse_value(f"1{found[2]}", _unit(published), published.quantity)
-        # Zero needs no unit.
-        return 0.0 if text == "0" else parse_value(text, _unit(published), published.quantity)
-    except ValueError as error:
-        raise ScenarioError(f"{path}: validation: {error}") from None
-
-
-def _unit(published: Published) -> str:
-    if published.is_share:
-        return "ratio"
-    if published.estimate is not None:
-        return published.estimate.unit
-    if published.metric is None:
-        return "s" if published.table is not None and published.table.column.endswith("_s") else ""
-    metric, _ = library().split(published.metric)
-    return metric.unit_of(published.metric)
+    return None if published.known_gap is None else parse_published(path, published, published.known_gap.simulated)
 
 
 def _simulated(loaded: Loaded, published: Published, runs: list[Done], oracle: dict[str, float]) -> list[float]:

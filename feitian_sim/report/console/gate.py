@@ -8,8 +8,8 @@ from typing import Any
 
 from feitian_sim.dayu.plan import PACKAGE, Batch
 from feitian_sim.experiments.results.confinement import child
+from feitian_sim.experiments.results.rollout_history import BatchHistory, RolloutHistory, reached
 from feitian_sim.experiments.rollouts.rollout import Kept, Steered, offered_answers
-from feitian_sim.experiments.rollouts.rollout_history import BatchHistory, RolloutHistory, reached
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.report.console.page import document
 from feitian_sim.report.machine_views import Category, View, listed_changes

@@ -9,7 +9,7 @@ from typing import Any
 import numpy as np
 from matplotlib.patches import Patch
 
-from feitian_sim.experiments.rollouts.rollout_history import fact_rows
+from feitian_sim.experiments.results.rollout_history import fact_rows
 from feitian_sim.kernel.metric import Column, Tables
 from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.versions import version_numbers

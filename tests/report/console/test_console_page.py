@@ -16,7 +16,7 @@ import pytest
 import feitian_sim
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.main import invoke
-from feitian_sim.experiments.replay.fact_lookup import FactLookup
+from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.experiments.results.reader import Results
 from feitian_sim.kernel.tables import write_columns
 from feitian_sim.report.console.page import document, html
