@@ -2,16 +2,19 @@
 
 from __future__ import annotations
 
+from functools import cache
+
 #: Name of the project's top-level package.
 _PROJECT = __name__.partition(".")[0]
 
 
+@cache
 def method_name(message_class: type) -> str:
-    """Name of a message class with its subsystem, such as ``pangu.Heartbeat``.
+    """Name of a message class with its subsystem, such as ``pangu.Heartbeat`` or ``oss.ListParts``.
 
     For a user-defined class the prefix is the last part of its module's name.
     """
-    module = message_class.__module__.split(".")
+    module = message_class.__module__.replace(f"{_PROJECT}.services.", f"{_PROJECT}.").split(".")
     part = module[1] if module[0] == _PROJECT else module[-1]
     return f"{part}.{message_class.__name__}"
 

@@ -16,13 +16,13 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
-from functools import cache
 from typing import Literal, get_args
 
 from feitian_sim.faults.facts import FaultStarted
 from feitian_sim.kernel import FactBus
 from feitian_sim.kuafu.call import ErrorKind
 from feitian_sim.kuafu.facts import MessageCame, MessageDenied, MessageServed, ResultCame
+from feitian_sim.kuafu.method_stats import method_name
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.scenario import Scenario
 from feitian_sim.zhongkui.verify import Reason
@@ -54,8 +54,8 @@ class Tally:
     def subscribe(self, facts: FactBus) -> None:
         """Begin to count; to be called before the platform is built."""
         facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
-        facts.subscribe(MessageServed, lambda _, fact: self._add("messages", _name_of(fact.message_class), 0))
-        facts.subscribe(MessageCame, lambda _, fact: self._add("messages", _name_of(fact.message_class)))
+        facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
+        facts.subscribe(MessageCame, lambda _, fact: self._add("messages", method_name(fact.message_class)))
         facts.subscribe(MessageDenied, lambda _, fact: self._add("refusals", f"zhongkui.{fact.reason}"))
         facts.subscribe(ResultCame, self._ended)
 
@@ -73,13 +73,6 @@ class Tally:
         for part, refusals_in in self._finders:
             for code in refusals_in(fact.answer):
                 self._add("refusals", f"{part}.{code}")
-
-
-@cache
-def _name_of(message_class: type) -> str:
-    """Name of a class of messages with its subsystem: ``pangu.Heartbeat``, ``oss.ListParts``."""
-    packages = message_class.__module__.removeprefix("feitian_sim.").removeprefix("services.")
-    return f"{packages.partition('.')[0]}.{message_class.__name__}"
 
 
 @dataclass
