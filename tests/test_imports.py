@@ -11,7 +11,6 @@ import pytest
 SERVICE_TABLES = {"scenario.subsystems", "scenario.model"}
 #: This list may only shrink.
 SERVICE_EXCEPTIONS = {
-    "experiments.check.trial",
     "report.figures.ecs_hosts",
     "scenario.custom_load_code",
 }

@@ -11,8 +11,6 @@ MASTER_ROLE = "shennong.master"
 MONITOR_ROLE = "shennong.monitor"
 ANALYSIS_ROLE = "shennong.analysis"
 AGENT_ROLE = "shennong.agent"
-#: The roles whose processes elect a leader.
-SERVICE_ROLES = (MASTER_ROLE, MONITOR_ROLE, ANALYSIS_ROLE)
 
 
 def agent_at(machine: str) -> str:

@@ -8,7 +8,7 @@ scenario that runs is made from the same lines without writing a file. Everythin
 from __future__ import annotations
 
 import copy
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any
@@ -16,7 +16,6 @@ from typing import Any
 from pydantic import BaseModel, TypeAdapter, ValidationError
 
 from feitian_sim.checking.config import BudgetConfig, LivenessConfig
-from feitian_sim.dayu.ports import MASTER_ROLE as DAYU_MASTER_ROLE
 from feitian_sim.dayu.ports import NODE_ROLE
 from feitian_sim.experiments.check.timeouts import fitted
 from feitian_sim.faults.cluster_names import Places, places
@@ -25,16 +24,13 @@ from feitian_sim.faults.fault_sampler import FaultTargets
 from feitian_sim.faults.swarm import PROFILES, draw_core, draw_faults, draw_losses, kinds_of_budget, kinds_of_faults
 from feitian_sim.faults.targets import target_problems
 from feitian_sim.fuxi.ports import APPLICATION_ROLE, TUBO_ROLE, WORKER_ROLE
-from feitian_sim.fuxi.ports import MASTER_ROLE as FUXI_MASTER_ROLE
 from feitian_sim.kernel import ScenarioError
 from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
+from feitian_sim.runtime.subsystem import building_order, every_server
 from feitian_sim.scenario import Loaded, Scenario, load
 from feitian_sim.scenario.lint.loads import load_names
-from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, log_sizes, roles
-from feitian_sim.services.ace.ports import CONTROL_ROLE
-from feitian_sim.services.ecs.ports import MASTER_ROLE as ECS_MASTER_ROLE
-from feitian_sim.shennong.ports import SERVICE_ROLES
+from feitian_sim.scenario.roles import PROXY_ROLE, log_sizes, roles
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
@@ -89,16 +85,7 @@ class Arena:
         if self.profile not in PROFILES:
             raise ScenarioError(f"there is no profile {self.profile!r} (profiles: {', '.join(PROFILES)})")
         hosted = dict(roles(loaded.scenario))
-        elected = (
-            NUWA_ROLE,
-            MASTER_ROLE,
-            FUXI_MASTER_ROLE,
-            *SERVICE_ROLES,
-            DAYU_MASTER_ROLE,
-            ECS_MASTER_ROLE,
-            CONTROL_ROLE,
-        )
-        groups = tuple(role for role in elected if role in hosted)
+        groups = tuple(role for role in _elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
         where = places(loaded.scenario.cluster, hosted)
         hosted[PROXY_ROLE] = tuple(one for one in hosted.get(PROXY_ROLE, ()) if one in where.servers)
@@ -285,6 +272,16 @@ class Arena:
                 # Each stop for a sample is an event, and so it changes the drawn order of later events.
                 body["sample_every"] = format_duration(min(every_ns, _duration_ns(trial.duration)))
         return head | body
+
+
+def _elected_roles(scenario: Scenario) -> Iterator[str]:
+    """The roles at whose leaders faults are aimed. Draws depend on the order: the platform first, then the services."""
+    for subsystem in sorted(building_order(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
+        if not subsystem.automatic:
+            # A role on every server has a leader only for the order of an upgrade; it holds no election.
+            yield from (
+                role for role in (*subsystem.quorums, *subsystem.elected) if subsystem.roles[role] is not every_server
+            )
 
 
 def _is_valid(line: Mapping[str, Any], where: Places) -> bool:
