@@ -277,7 +277,8 @@ class Arena:
 def _elected_roles(scenario: Scenario) -> Iterator[str]:
     """The roles at whose leaders faults are aimed. Draws depend on the order: the platform first, then the services."""
     for subsystem in sorted(building_order(scenario.subsystems), key=lambda subsystem: subsystem.is_tenant_service):
-        if not subsystem.automatic:
+        # The security service runs in every scenario, but has work only where capabilities are renewed.
+        if not subsystem.automatic or scenario.has_renewals:
             # A role on every server has a leader only for the order of an upgrade; it holds no election.
             yield from (
                 role for role in (*subsystem.quorums, *subsystem.elected) if subsystem.roles[role] is not every_server
