@@ -12,7 +12,6 @@ SERVICE_TABLES = {"scenario.subsystems", "scenario.model"}
 #: This list may only shrink.
 SERVICE_EXCEPTIONS = {
     "report.figures.ecs_hosts",
-    "scenario.custom_load_code",
 }
 
 

@@ -22,14 +22,15 @@ from feitian_sim.hardware.sharing import SharingConfig
 from feitian_sim.kernel import SECOND
 from feitian_sim.kuafu.config import KuafuConfig
 from feitian_sim.pangu.config import PanguConfig, RepairConfig
+from feitian_sim.pangu.loads.config import AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.pangu.rebalance import REBALANCERS, Rebalancer, rebalancer_from
 from feitian_sim.runtime.lint import Problem
 from feitian_sim.runtime.option_lint import Rule, ineffective_keys, models_in
 from feitian_sim.runtime.packages.config import SpreadConfig
+from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.workloads.config import KINDS, AppendLoad, ClientLoad, MixLoad, ReadLoad, WriteLoad
 from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.nuwa.lock_config import LockLoad

@@ -17,6 +17,7 @@ from feitian_sim.kernel.units import format_duration, rounded_size
 from feitian_sim.operations.rules import check_operation, racks_left
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
+from feitian_sim.pangu.loads.config import FileHistoryLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad
 from feitian_sim.pangu.survey.capacity import low_fill_warning
 from feitian_sim.runtime.lint import KeyPath, LintRule, Problem, shortened
@@ -48,7 +49,6 @@ from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
-from feitian_sim.workloads.history_config import FileHistoryLoad
 
 _MACHINES: tuple[KeyPath, ...] = (("cluster", "racks"), ("cluster", "machines_per_rack"))
 #: The keys that describe the parts and the kinds of machines.
@@ -230,15 +230,13 @@ def loads_make_sense(draft: Draft) -> Iterator[Problem]:
     if not draft.sound(*_MACHINES, ("pangu",), ("load",)) or _is_absurd(draft):
         return
     scenario = draft.scenario
-    has_dataset = scenario.pangu is not None and scenario.pangu.dataset is not None
     for position, (path, _) in enumerate(draft.items("load")):
         for message in check_load(
             position,
             scenario.load,
             scenario.cluster,
             scenario.configured(),
-            has_dataset=has_dataset,
-            more_kinds=scenario.more_kinds,
+            scenario.known_load_kinds,
         ):
             about = next((key for key, start in _LOAD_KEYS if message.startswith(start)), None)
             yield draft.problem((*path, about) if about else path, message)

@@ -14,12 +14,11 @@ from feitian_sim.fuxi.loads.service_config import FuxiServiceLoad
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.kuafu.messages import SMALL_MESSAGE_BYTES
 from feitian_sim.pangu.lint import file_record_limit, has_size_limits, log_record_limit
+from feitian_sim.pangu.loads.config import AppendLoad, LogHistoryLoad, MixLoad
 from feitian_sim.pangu.loads.online_config import OnlineLoad, OnlineMix
 from feitian_sim.runtime.lint import KeyPath, Problem
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
 from feitian_sim.scenario.partial_scenario import Draft
-from feitian_sim.workloads.config import AppendLoad, MixLoad
-from feitian_sim.workloads.history_config import LogHistoryLoad
 from feitian_sim.workloads.nuwa.config import NuwaLoad
 from feitian_sim.workloads.rpc.config import RpcLoad
 

@@ -13,10 +13,9 @@ from feitian_sim.runtime.lint import KeyPath, LintContext, LintRule, Problem
 from feitian_sim.runtime.size_lint import SizeLimit, message_limit, size_errors, size_warnings
 from feitian_sim.services.oss.config import OssConfig
 from feitian_sim.services.oss.errors import OssError
-from feitian_sim.services.oss.loads.config import ObjectsLoad, ObjectTraceLoad
+from feitian_sim.services.oss.loads.config import ObjectHistoryLoad, ObjectsLoad, ObjectTraceLoad
 from feitian_sim.services.oss.messages import MOST_PARTS, PutObject
 from feitian_sim.services.oss.names import check_bucket_name
-from feitian_sim.workloads.history_config import ObjectHistoryLoad
 
 #: Each preloaded object or part takes up to 100 bytes of memory.
 _MAX_PARTS = 100_000_000

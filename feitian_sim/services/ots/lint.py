@@ -14,11 +14,10 @@ from feitian_sim.runtime.option_lint import Rule, ineffective_keys
 from feitian_sim.runtime.size_lint import SizeLimit, size_errors
 from feitian_sim.services.ots.config import OtsConfig
 from feitian_sim.services.ots.keys import table_prefix
-from feitian_sim.services.ots.loads.config import YcsbLoad, misfits
+from feitian_sim.services.ots.loads.config import TableHistoryLoad, YcsbLoad, misfits
 from feitian_sim.services.ots.partition.initial_rows import rows_in_file
 from feitian_sim.services.ots.records import record_bytes
 from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
-from feitian_sim.workloads.history_config import TableHistoryLoad
 
 
 def records_have_files(draft: LintContext) -> Iterator[Problem]:
