@@ -31,6 +31,7 @@ FUXI = Subsystem(
     description="Resources, jobs and services.",
     lint="feitian_sim.fuxi.lint:ERRORS",
     build="feitian_sim.fuxi.wiring:FuxiCell",
+    invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),
     roles={
         MASTER_ROLE: one_per_rack("masters", place=3),

@@ -7,9 +7,13 @@ ballot of the leader shows it even if nothing was written: another leader was el
 from __future__ import annotations
 
 from bisect import bisect_left
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+
+if TYPE_CHECKING:
+    from feitian_sim.nuwa import facts
+    from feitian_sim.replog import facts as replog_facts
 
 #: Results of a read that show a state.
 _TELLING = ("", "no-node")
@@ -20,8 +24,10 @@ class FreshReadsAreFresh(Invariant):
     """NW6a: a fresh read sees every write that was acknowledged before it began."""
 
     id = "NW6a"
+    name = "nuwa.no-stale-reads"
     needs = ("nuwa-history",)
     claim = "a fresh read shows no state older than the last write that any client had been told of when it began"
+    remedy = "give the nuwa-history load more operations, so that it reads afresh"
 
     def __init__(self) -> None:
         super().__init__()
@@ -30,7 +36,7 @@ class FreshReadsAreFresh(Invariant):
         self._slots: list[int] = []
 
     @on("nuwa.operation")
-    def _answered(self, now_ns: int, fact: Any) -> None:
+    def _answered(self, now_ns: int, fact: facts.Operation) -> None:
         if fact.op in _WRITES:
             if not fact.error and (not self._slots or fact.zxid > self._slots[-1]):
                 self._times_ns.append(now_ns)
@@ -50,8 +56,10 @@ class ReadsAskTheNewestLeader(Invariant):
     """NW6b: read leases are safe (Gray and Cheriton, SOSP 1989)."""
 
     id = "NW6b"
+    name = "nuwa.no-reads-from-deposed-leader"
     needs = ("nuwa",)
     claim = "a member allows no fresh read that was called after another member had been elected under a higher ballot"
+    remedy = "add a load of kind nuwa-history, which reads afresh"
 
     def __init__(self) -> None:
         super().__init__()
@@ -62,7 +70,7 @@ class ReadsAskTheNewestLeader(Invariant):
         self._of: dict[tuple[str, int], int] = {}
 
     @on("replog.leader_elected")
-    def _elected(self, now_ns: int, fact: Any) -> None:
+    def _elected(self, now_ns: int, fact: replog_facts.LeaderElected) -> None:
         ballots = self._ballots.setdefault(fact.group, [])
         if not ballots or fact.ballot > ballots[-1]:
             self._times_ns.setdefault(fact.group, []).append(now_ns)
@@ -70,7 +78,7 @@ class ReadsAskTheNewestLeader(Invariant):
         self._of[fact.group, fact.member] = fact.ballot
 
     @on("replog.read_allowed")
-    def _allowed(self, now_ns: int, fact: Any) -> None:
+    def _allowed(self, now_ns: int, fact: replog_facts.ReadAllowed) -> None:
         self.evaluated += 1
         known = bisect_left(self._times_ns.get(fact.group, []), fact.asked_ns)
         if not known:

@@ -12,9 +12,13 @@ It is judged by a model of each block, written from the promise to clients and n
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.checking.invariant import Invariant, on
+from feitian_sim.kernel import Fact
+
+if TYPE_CHECKING:
+    from feitian_sim.pangu import trace_facts
 
 _NEVER = 1 << 62
 
@@ -50,6 +54,7 @@ class BlocksAreAsWritten(Invariant):
     """PG14: contents of random access files."""
 
     id = "PG14"
+    name = "pangu.block-reads-match-writes"
     needs = ("block-history",)
     is_built_on = True
     claim = "a block read is the last one written or, after a crash, one that was never flushed"
@@ -61,18 +66,18 @@ class BlocksAreAsWritten(Invariant):
         self._crash_ns = -1
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
-    def _crashed(self, now_ns: int, fact: Any) -> None:
+    def _crashed(self, now_ns: int, fact: Fact) -> None:
         self._crash_ns = now_ns
 
     @on("pangu.blocks_opened")
-    def _opened(self, now_ns: int, fact: Any) -> None:
+    def _opened(self, now_ns: int, fact: trace_facts.BlocksOpened) -> None:
         file = self.files.setdefault(fact.path, File())
         if fact.is_new:
             file.blocks = {}
         file.holder, file.turn, file.opened_ns, file.sent = fact.holder, file.turn + 1, now_ns, {}
 
     @on("pangu.blocks_sent")
-    def _sent(self, now_ns: int, fact: Any) -> None:
+    def _sent(self, now_ns: int, fact: trace_facts.BlocksSent) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             file.late[fact.holder, fact.number] = None
@@ -82,7 +87,7 @@ class BlocksAreAsWritten(Invariant):
             file.block(place).append(write)
 
     @on("pangu.blocks_written")
-    def _written(self, now_ns: int, fact: Any) -> None:
+    def _written(self, now_ns: int, fact: trace_facts.BlocksWritten) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if (fact.holder, fact.number) in file.late:
@@ -92,7 +97,7 @@ class BlocksAreAsWritten(Invariant):
                 write.acknowledged_ns = now_ns
 
     @on("pangu.blocks_flushed")
-    def _flushed(self, now_ns: int, fact: Any) -> None:
+    def _flushed(self, now_ns: int, fact: trace_facts.BlocksFlushed) -> None:
         file = self.files[fact.path]
         if fact.holder != file.holder:
             return
@@ -102,7 +107,7 @@ class BlocksAreAsWritten(Invariant):
                 del writes[:last]
 
     @on("pangu.blocks_read")
-    def _read(self, now_ns: int, fact: Any) -> None:
+    def _read(self, now_ns: int, fact: trace_facts.BlocksRead) -> None:
         self.evaluated += 1
         file = self.files[fact.path]
         if fact.holder != file.holder:
@@ -128,15 +133,17 @@ class FlushedBlocksAreHeld(Invariant):
     """PG23: the disks of all replicas that count, after each flush and at the end. A read shows only one of them."""
 
     id = "PG23"
+    name = "pangu.flushed-blocks-durable"
     needs = ("block-history",)
     claim = "each sound replica that counts has the last flushed write of every block on its disk, or a later one"
+    remedy = "let the block-history load write and flush"
 
     def __init__(self, reads: BlocksAreAsWritten) -> None:
         super().__init__()
         self._files = reads.files
 
     @on("pangu.blocks_held")
-    def _held(self, now_ns: int, fact: Any) -> None:
+    def _held(self, now_ns: int, fact: trace_facts.BlocksHeld) -> None:
         file = self._files.get(fact.path)
         if file is None:
             return

@@ -37,4 +37,5 @@ ACE = Subsystem(
     stalled="feitian_sim.services.ace.stalls:stalled",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ace.wiring:build",
+    invariants="feitian_sim.services.ace.invariants:invariants",
 )

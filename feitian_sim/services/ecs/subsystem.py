@@ -54,4 +54,5 @@ ECS = Subsystem(
     refusals_in="feitian_sim.services.ecs.messages:refusals_in",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ecs.wiring:EcsCell",
+    invariants="feitian_sim.services.ecs.invariants:invariants",
 )

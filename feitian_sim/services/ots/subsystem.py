@@ -28,4 +28,5 @@ OTS = Subsystem(
     refusals_in="feitian_sim.services.ots.messages:refusals_in",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.ots.wiring:OtsCell",
+    invariants="feitian_sim.services.ots.invariants:invariants",
 )

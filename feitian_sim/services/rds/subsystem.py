@@ -38,4 +38,5 @@ RDS = Subsystem(
     stalled="feitian_sim.services.rds.stalls:stalled",
     timeline=metrics.incident_spans,
     build="feitian_sim.services.rds.wiring:build",
+    invariants="feitian_sim.services.rds.invariants:invariants",
 )
