@@ -2,13 +2,10 @@
 
 from __future__ import annotations
 
-from functools import cache
-
 #: Name of the project's top-level package.
 _PROJECT = __name__.partition(".")[0]
 
 
-@cache
 def method_name(message_class: type) -> str:
     """Name of a message class with its subsystem, such as ``pangu.Heartbeat`` or ``oss.ListParts``.
 
