@@ -29,6 +29,7 @@ FUXI = Subsystem(
     name="fuxi",
     config=FuxiConfig,
     description="Resources, jobs and services.",
+    lint="feitian_sim.fuxi.lint:ERRORS",
     build="feitian_sim.fuxi.wiring:FuxiCell",
     invariants="feitian_sim.fuxi.invariants:invariants",
     needs=("nuwa",),

@@ -132,6 +132,11 @@ class Subsystem:
     description: str
     #: Builds its cell: called with a :class:`~feitian_sim.runtime.cell_context.CellContext` and the configuration.
     build: Reference
+    #: Where its lint rules are, as ``"module:name"`` of a tuple of :data:`~feitian_sim.runtime.lint.LintRule`. The
+    #: problems that they find reject the scenario.
+    lint: str | None = None
+    #: As ``lint``, for rules that only warn. They run when the scenario has no errors.
+    warnings: str | None = None
     #: Subsystems that must be in the scenario too. They are built before this one. One that it only uses where it is
     #: there stands before it in the table.
     needs: tuple[str, ...] = ()
@@ -168,10 +173,19 @@ class Subsystem:
     features: Callable[[Any, Collection[str]], Iterable[str]] = lambda config, names: ()
     #: Finds the work that had stopped making progress, in the tables of a finished run.
     stalled: Reference | None = None
+    #: Yields the spans of its layer in the timeline of an :class:`~feitian_sim.runtime.incident.Incident`.
+    timeline: Reference | None = None
     #: Whether it runs wherever the subsystems that it needs run, also when the scenario does not name it.
     automatic: bool = False
+    #: Whether the cell's operator has the permission ``admin`` on all its resources.
+    administered: bool = False
     #: Machines that begin without software (:attr:`feitian_sim.hardware.Machine.is_bare`), because it installs theirs.
     bare: Placement = lambda config, layout: ()
+
+    @property
+    def is_tenant_service(self) -> bool:
+        """Whether it is built on the platform. The platform's own subsystems need only Nuwa."""
+        return any(name != "nuwa" for name in self.needs)
 
 
 def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:

@@ -9,11 +9,11 @@ from typing import Any
 
 from pydantic import TypeAdapter
 
+from feitian_sim.experiments.answer.goals import main_values, value_names
 from feitian_sim.experiments.answer.requests import WindowStats, requests_of
 from feitian_sim.experiments.answer.timeline import Link, incident_window, timeline
 from feitian_sim.experiments.bottleneck import describe_bottlenecks
-from feitian_sim.experiments.replay.fact_lookup import FactLookup
-from feitian_sim.experiments.studies.goals import main_values, value_names
+from feitian_sim.experiments.results.fact_lookup import FactLookup
 from feitian_sim.kernel.metric import Metric, Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.lint.loads import load_names
@@ -74,7 +74,7 @@ def answer_of(loaded: Loaded, run_folder: Path, tables: Tables, values: Mapping[
     scenario = loaded.scenario
     ended = FactLookup(run_folder).requests()
     requests = {name: requests_of(tables, name, ended) for name in load_names(scenario.load)}
-    links = timeline(tables, {name: found for name, found in requests.items() if found is not None})
+    links = timeline(tables, {name: found for name, found in requests.items() if found is not None}, scenario.subsystems)
     window = incident_window(tables, links)
     loads = []
     for name, found in requests.items():

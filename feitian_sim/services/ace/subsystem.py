@@ -12,7 +12,10 @@ from feitian_sim.services.ace.ports import CONTROL_ROLE, ROUTER_ROLE
 ACE = Subsystem(
     name="ace",
     config=AceConfig,
+    administered=True,
     description="The application engine: web applications that follow their load.",
+    lint="feitian_sim.services.ace.lint:ERRORS",
+    warnings="feitian_sim.services.ace.lint:WARNINGS",
     needs=("nuwa", "ecs"),
     roles={CONTROL_ROLE: one_per_rack("servers", place=6), ROUTER_ROLE: one_per_rack("routers", place=7)},
     elected=(CONTROL_ROLE,),
@@ -32,6 +35,7 @@ ACE = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ace.messages:refusals_in",
     stalled="feitian_sim.services.ace.stalls:stalled",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ace.wiring:build",
     invariants="feitian_sim.services.ace.invariants:invariants",
 )

@@ -15,7 +15,10 @@ from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 ECS = Subsystem(
     name="ecs",
     config=EcsConfig,
+    administered=True,
     description="The compute service: virtual machines for rent.",
+    lint="feitian_sim.services.ecs.lint:ERRORS",
+    warnings="feitian_sim.services.ecs.lint:WARNINGS",
     needs=("nuwa", "pangu", "fuxi"),
     roles={MASTER_ROLE: one_per_rack("servers", place=5), HOST_ROLE: every_server},
     elected=(MASTER_ROLE,),
@@ -49,6 +52,7 @@ ECS = Subsystem(
     drainable=(HOST_ROLE,),
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.ecs.messages:refusals_in",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ecs.wiring:EcsCell",
     invariants="feitian_sim.services.ecs.invariants:invariants",
 )

@@ -14,6 +14,8 @@ OTS = Subsystem(
     name="ots",
     config=OtsConfig,
     description="The table service.",
+    lint="feitian_sim.services.ots.lint:ERRORS",
+    warnings="feitian_sim.services.ots.lint:WARNINGS",
     needs=("pangu", "fuxi"),
     choices=(Choice("ots.storage.compaction", "compaction policy", POLICIES, CompactionPolicy, ("choose", "level_of")),),
     metrics=metrics.METRICS,
@@ -24,6 +26,7 @@ OTS = Subsystem(
     invalid_requests="feitian_sim.services.ots.loads.invalid_requests:OtsTenant",
     refusals=(CONDITION_FAILED, ELSEWHERE),
     refusals_in="feitian_sim.services.ots.messages:refusals_in",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.ots.wiring:OtsCell",
     invariants="feitian_sim.services.ots.invariants:invariants",
 )

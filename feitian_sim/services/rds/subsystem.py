@@ -12,7 +12,10 @@ from feitian_sim.services.rds.ports import AGENT_ROLE
 RDS = Subsystem(
     name="rds",
     config=RdsConfig,
+    administered=True,
     description="Relational databases.",
+    lint="feitian_sim.services.rds.lint:ERRORS",
+    warnings="feitian_sim.services.rds.lint:WARNINGS",
     needs=("nuwa", "ecs"),
     roles={AGENT_ROLE: every_server},
     # Its leader is the one beside the primary: that host gets another version last.
@@ -33,6 +36,7 @@ RDS = Subsystem(
     refusals=SERVER_ERRORS,
     refusals_in="feitian_sim.services.rds.messages:refusals_in",
     stalled="feitian_sim.services.rds.stalls:stalled",
+    timeline=metrics.incident_spans,
     build="feitian_sim.services.rds.wiring:build",
     invariants="feitian_sim.services.rds.invariants:invariants",
 )
