@@ -6,7 +6,7 @@ Each single verdict is compared with a reference model in :mod:`.capabilities`.
 from __future__ import annotations
 
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Protocol
 
 from feitian_sim.checking.invariant import Invariant, on
 
@@ -14,11 +14,19 @@ if TYPE_CHECKING:
     from feitian_sim.authority import facts
     from feitian_sim.kuafu import facts as kuafu_facts
     from feitian_sim.nuwa import facts as nuwa_facts
-    from feitian_sim.workloads import facts as load_facts
 
 #: Nuwa's file with the keys of the authority.
 _KEPT_AT = "/zhongkui/state"
 _OF_THE_KEY = ("key-unknown", "key-rotated-out")
+
+
+class _Attempt(Protocol):
+    """``zhongkui.attempt``, a fact of a higher layer."""
+
+    load: str
+    attempt: str
+    target: str
+    refused: str
 
 
 class NothingWithoutRight(Invariant):
@@ -35,7 +43,7 @@ class NothingWithoutRight(Invariant):
     claim = "no operation is carried out without a valid capability for it"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: load_facts.AttackAttempt) -> None:
+    def _tried(self, now_ns: int, fact: _Attempt) -> None:
         if fact.attempt in ("widened", "expired", "revoked"):
             return
         self.evaluated += 1
@@ -53,7 +61,7 @@ class NarrowedOnly(Invariant):
     remedy = "let the attack load make the attempt `widened`"
 
     @on("zhongkui.attempt")
-    def _tried(self, now_ns: int, fact: load_facts.AttackAttempt) -> None:
+    def _tried(self, now_ns: int, fact: _Attempt) -> None:
         if fact.attempt != "widened":
             return
         self.evaluated += 1

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar
+from typing import TYPE_CHECKING, ClassVar, Protocol
 
 from feitian_sim.checking.config import CheckConfig
 from feitian_sim.checking.context import InvariantContext
@@ -10,10 +10,16 @@ from feitian_sim.checking.invariant import Invariant, When, on
 from feitian_sim.checking.liveness import Recoverable
 
 if TYPE_CHECKING:
-    from feitian_sim.workloads import facts
     from feitian_sim.workloads.wrong_requests import facts as wrong_requests_facts
 
 _WRONG = ("wrong-requests",)
+
+
+class _Evacuation(Protocol):
+    """``workloads.vacating_began`` and ``workloads.vacating_ended``, facts of a higher layer."""
+
+    role: str
+    machine: str
 
 
 class WrongRequestsAreRefused(Invariant):
@@ -113,12 +119,12 @@ class VacatingEnds(EndsInTime):
     claim = "with a healthy core, a host, an agent of databases or a router is vacated when the operator asks for it"
 
     @on("workloads.vacating_began")
-    def _began(self, now_ns: int, fact: facts.VacatingBegan) -> None:
+    def _began(self, now_ns: int, fact: _Evacuation) -> None:
         if fact.machine in self._core:
             self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the order to vacate {fact.role} on {fact.machine}"
 
     @on("workloads.vacating_ended")
-    def _ended(self, now_ns: int, fact: facts.VacatingEnded) -> None:
+    def _ended(self, now_ns: int, fact: _Evacuation) -> None:
         self.evaluated += self._open.pop(f"{fact.role}@{fact.machine}", None) is not None
 
 
