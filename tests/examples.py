@@ -100,7 +100,7 @@ def outcome_of(path: Path, folder: Path, max_seconds: float | None = None) -> Ou
         if previous is not None and (previous.status, previous.fingerprint) == ("passed", fingerprint):
             return replace(previous, reasons=["from an earlier run of the same code and inputs"])
         if max_seconds is not None:
-            cpu_s = sum(estimate(variant, pilot_s=0).cpu_seconds for variant in variants)
+            cpu_s = sum(estimate(variant, pilot_s=1).cpu_seconds for variant in variants)
             if cpu_s > max_seconds:
                 return Outcome("skipped", [f"it would take about {cpu_s:.0f} s"])
         shutil.rmtree(folder, ignore_errors=True)
@@ -122,7 +122,7 @@ def main(arguments: list[str] | None = None) -> int:
     """Run the selected examples and print each outcome as it arrives; returns the exit code."""
     parser = argparse.ArgumentParser(prog="python -m tests.examples", description=__doc__.splitlines()[0])
     parser.add_argument("prefixes", nargs="*", metavar="PREFIX", help="only ids that start so: pangu/ templates/")
-    parser.add_argument("--max-seconds", type=float, help="skip examples whose estimated CPU time is longer")
+    parser.add_argument("--max-seconds", type=float, help="skip examples whose roughly estimated CPU time is longer")
     parser.add_argument("-j", "--jobs", type=int, default=2, help="number of processes")
     parser.add_argument("-o", "--output", type=Path, default=_OUTPUT, help="folder for the results")
     options = parser.parse_args(arguments)

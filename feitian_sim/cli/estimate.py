@@ -10,16 +10,17 @@ import click
 from feitian_sim.cli.output import number, print_json, print_table, quantity
 
 
-@click.command("estimate", short_help="Predict run time and memory.")
+@click.command("estimate", short_help="Estimate run time and memory roughly.")
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option("--runs", type=click.IntRange(1, 100_000), help="Number of runs, instead of the file's.")
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key of the scenario. Repeatable.")
 @click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces.")
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
-    """Predict how much processor time and memory running FILE takes, with the possible error, and what takes most.
+    """Estimate roughly how much processor time and memory running FILE takes.
 
-    The beginning is simulated for about ten seconds, so a short run is measured as a whole.
+    A pilot run simulates the beginning for about ten seconds. The rest is extrapolated from its rate and from the number
+    of repairs, so the estimate can be far off if the load changes later. A short run is measured as a whole.
     """
     from feitian_sim.experiments.estimate.estimate import estimate
     from feitian_sim.experiments.studies.study import axes_of, points_of
@@ -28,23 +29,20 @@ def estimate_command(file: Path, runs: int | None, overrides: tuple[str, ...], d
     loaded = load(file, overrides, runs=runs, data=(data,) if data is not None else ())
     found = estimate(loaded)
     if as_json:
-        print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found), "parts": dict(found.parts)})
+        print_json({"schema_version": 1, "scenario": loaded.scenario.name, **asdict(found)})
         return
-    low, high = found.cpu_seconds / found.error_factor, found.cpu_seconds * found.error_factor
     points = len(points_of(axes_of(loaded, {}))) if loaded.scenario.sweep else 1
     all_points = f"{points * found.runs} runs, {quantity(points * found.cpu_seconds, 's')}"
-    most = [f"{name} {seconds / found.cpu_seconds:.0%}" for name, seconds in found.parts[:3]]
     print_table(
-        ("what", "estimate"),
+        ("what", "rough estimate"),
         [
             ("machines", number(found.machines)),
             ("chunks", number(found.chunks)),
-            ("operations in a run", number(found.operations)),
             ("repairs in a run", number(found.repairs)),
             ("runs", number(found.runs)),
-            ("processor time", f"{quantity(found.cpu_seconds, 's')} ({quantity(low, 's')} to {quantity(high, 's')})"),
+            ("processor time", quantity(found.cpu_seconds, "s")),
             *([("with all points of its sweep", all_points)] if points > 1 else []),
-            ("most of it", ", ".join(most)),
             ("memory", quantity(found.memory_bytes, "bytes")),
+            ("pilot run", f"{100 * found.pilot_ratio:.3g}% of the simulated time"),
         ],
     )

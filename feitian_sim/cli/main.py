@@ -36,7 +36,7 @@ COMMANDS: dict[str, tuple[str, str]] = {
     "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
     "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
     "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
-    "estimate": ("feitian_sim.cli.estimate", "Predict run time and memory."),
+    "estimate": ("feitian_sim.cli.estimate", "Estimate run time and memory roughly."),
     "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
     "explain": ("feitian_sim.cli.reference", "Explain a key, a metric or an id."),
     "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),

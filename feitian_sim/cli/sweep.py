@@ -26,6 +26,9 @@ _COLUMNS = 4
 _MAX_MISSES = 4
 _WIDTH = 100
 
+#: The most points of a sweep that ``--dry-run`` gives a pilot run.
+_PILOT_POINTS = 8
+
 
 @click.command("sweep", short_help="Run a scenario at all combinations of the values on its axes.")
 @click.argument("file", type=click.Path(path_type=Path))
@@ -164,13 +167,17 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
         options = replace(options, runs=least_runs)
     points = points_of(axes_of(base, options.axes))
     all_loaded = [load(file, (*options.overrides, *point.overrides), None, options.runs, data) for point in points]
-    found = [estimate(loaded, PILOT_S / len(points)) for loaded in all_loaded]
-    total_s = sum(one.cpu_seconds for one in found)
+    # Each pilot run builds a platform, so a large sweep is estimated from a sample of its points.
+    sample = all_loaded
+    if len(points) > _PILOT_POINTS:
+        sample = [all_loaded[n * (len(points) - 1) // (_PILOT_POINTS - 1)] for n in range(_PILOT_POINTS)]
+    found = [estimate(loaded, PILOT_S / len(sample)) for loaded in sample]
+    total_s = sum(point.cpu_seconds for point in found) * len(points) / len(sample)
     print_table(
-        ("what", "estimate"),
+        ("what", "rough estimate"),
         [
             ("points", str(len(points))),
-            ("runs", str(sum(one.runs for one in found))),
+            ("runs", str(sum(loaded.scenario.runs for loaded in all_loaded))),
             ("processor time for each process", quantity(total_s / jobs, "s")),
             ("memory at once", quantity(max(one.memory_bytes for one in found) * jobs, "bytes")),
         ],

@@ -8,7 +8,7 @@ from importlib import import_module
 from tests.benchmarks.line import Line
 
 PARTS = (
-    "kernel", "messages", "calls", "flows", "datasets", "studies", "pangu", "estimates", "histories", "scheduling",
+    "kernel", "messages", "calls", "flows", "datasets", "studies", "pangu", "histories", "scheduling",
     "tasks", "checks", "sizes", "logs", "tables", "placement", "years", "console",
 )  # fmt: skip
 

@@ -63,15 +63,13 @@ def test_the_schema_is_json_schema(capsys: pytest.CaptureFixture[str]) -> None:
     assert json.loads(capsys.readouterr().out)["$schema"].startswith("http://json-schema.org/")
 
 
-def test_an_estimate_counts_and_states_its_error(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_an_estimate_says_that_it_is_rough(queue: Path, capsys: pytest.CaptureFixture[str]) -> None:
     found = _document(["estimate", str(queue)], capsys)
-    assert (found["machines"], found["operations"]) == (4, 160)
-    assert isinstance(found["error_factor"], float)
-    assert found["error_factor"] > 1
+    assert (found["machines"], found["pilot_ratio"]) == (4, 1.0)
     assert invoke(["estimate", str(queue)]) == ExitCode.DONE
     shown = capsys.readouterr().out
     assert "processor time" in shown
-    assert "most of it" in shown
+    assert "rough estimate" in shown
 
 
 def test_the_doctor_looks_at_everything(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:

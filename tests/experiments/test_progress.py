@@ -25,3 +25,7 @@ def test_what_is_fresh_is_not_told_again() -> None:
 def test_the_rest_is_unknown_at_first_and_then_in_proportion() -> None:
     assert Progress(0, 1, 0.0, 10.0, 0, 5.0).remaining_s is None
     assert Progress(0, 1, 2.5, 10.0, 0, 5.0).remaining_s == 15.0
+
+
+def test_building_the_platform_does_not_count_towards_the_rate() -> None:
+    assert Progress(0, 1, 2.5, 10.0, 0, 65.0, setup_s=60.0).remaining_s == 15.0

@@ -30,7 +30,7 @@ class Pilot:
     """The result of a pilot run; seconds are processor time, unless they are simulated."""
 
     build_s: float
-    #: Simulated time and processor time since the beginning of the simulation, in order; without ``loading_s``.
+    #: Simulated time and processor time since the beginning of the simulation, in order; without loading code.
     looks: tuple[tuple[float, float], ...]
     #: Whether it came to the end of the run, which may be before the scenario's duration.
     is_whole: bool
@@ -39,8 +39,6 @@ class Pilot:
     end_bytes: int
     #: Its growth in a second of processor time of late.
     grown_bytes_per_s: float = 0.0
-    #: Loading and compiling code, which a process does once for all its runs.
-    loading_s: float = 0.0
 
 
 class _Enough(BaseException):
@@ -57,7 +55,6 @@ class _Watch:
         self._step_ns = min(self._longest_ns, SECOND // 1000)
         self._clock_s, self._modules, self._bytes = process_time(), len(sys.modules), resident_bytes()
         self.looks = [(0.0, 0.0)]
-        self.loading_s = 0.0
         #: Growth of memory in the late part.
         self.late_bytes = 0
         sim.call_later(self._step_ns, self._look_again)
@@ -67,7 +64,7 @@ class _Watch:
         clock_s, modules, resident = process_time(), len(sys.modules), resident_bytes()
         took_s, spent_s = clock_s - self._clock_s, self.looks[-1][1]
         if modules > self._modules and took_s > _LOOK_EVERY_S:
-            self.loading_s += took_s - _LOOK_EVERY_S
+            # Importing and compiling code happens once, so it is left out of the rate.
             took_s = _LOOK_EVERY_S
         elif spent_s > (1 - OF_LATE) * self._limit_s:
             self.late_bytes += resident - self._bytes
@@ -107,8 +104,7 @@ def pilot_run(loaded: Loaded, limit_s: float, *, build_twice: bool = False) -> P
         watch.look()
     end_bytes, grown = resident_bytes(), max(0.0, watch.late_bytes / (OF_LATE * limit_s))
     platform.dissolve()
-    loading_s = watch.loading_s + max(0.0, first_s - build_s)
-    return Pilot(build_s, tuple(watch.looks), is_whole, built_bytes, end_bytes, grown, loading_s)
+    return Pilot(build_s, tuple(watch.looks), is_whole, built_bytes, end_bytes, grown)
 
 
 def resident_bytes() -> int:

@@ -1,36 +1,54 @@
-"""Repairs: how many replicas are copied again after the faults of a scenario, and for how long, for estimates and time
-left."""
+"""Counts the replicas that are repaired after the faults of a scenario, without simulating it."""
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Any, NamedTuple
 
 from feitian_sim.faults.cluster_names import Places, machine_of, places, rack_of
 from feitian_sim.faults.fault import Target
 from feitian_sim.faults.targets import candidates, select
 from feitian_sim.hardware import ClusterConfig
 from feitian_sim.kernel import SECOND, Simulation, Stream
-from feitian_sim.scenario import Loaded
+from feitian_sim.scenario import Loaded, Scenario
+from feitian_sim.scenario.lint.batched_limits import chunk_count
 from feitian_sim.scenario.roles import roles
 
-#: (kind of the fault, from, to, replicas repaired); seconds.
-Repairs = tuple[str, float, float, float]
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Strikes of a failure trace.
 _ROWS = 10
 
 
-def foreseen_repairs(loaded: Loaded, replicas: float, chunk_bytes: float) -> list[Repairs]:
-    """The replicas that are repaired after each fault, of so many of this size, if all slots work on repairs."""
+class Repairs(NamedTuple):
+    """The repairs that one fault causes, spread evenly over an interval of simulated seconds."""
+
+    begin_s: float
+    end_s: float
+    replicas: float
+
+    def until(self, time_s: float) -> float:
+        """The number of replicas that are repaired by this time."""
+        return self.replicas * min(1.0, max(0.0, time_s - self.begin_s) / max(self.end_s - self.begin_s, 1e-9))
+
+
+def piece_count(scenario: Scenario) -> int:
+    """The number of replicas or erasure-coded pieces in the dataset."""
+    pangu = scenario.pangu
+    return pangu.scheme.groups_for(chunk_count(pangu)) * pangu.scheme.width if pangu else 0
+
+
+def foreseen_repairs(loaded: Loaded) -> list[Repairs]:
+    """The repairs after each fault in the explicit model, assuming that all repair slots are busy."""
     scenario = loaded.scenario
-    if scenario.pangu is None or not replicas or not scenario.faults:
+    replicas = piece_count(scenario)
+    if scenario.pangu is None or scenario.pangu.dataset is None or not replicas or not scenario.faults:
         return []
+    chunk_bytes = scenario.pangu.dataset.bytes / chunk_count(scenario.pangu)
     sim, where = Simulation(scenario.seed), places(scenario.cluster, roles(scenario))
     found: list[Repairs] = []
     for number, fault in enumerate(scenario.faults):
         lost = replicas * _lost_share(fault, scenario, where, sim.stream("estimate", str(number)))
         if lost > 0:
-            found.append((fault.kind, *_span(fault, scenario, lost, chunk_bytes)))
+            found.append(Repairs(*_span(fault, scenario, lost, chunk_bytes)))
     return found
 
 

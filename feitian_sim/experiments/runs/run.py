@@ -14,7 +14,6 @@ from pathlib import Path
 from time import monotonic
 
 from feitian_sim.experiments.answer.answer import Answer, answer_of
-from feitian_sim.experiments.estimate.pieces import pieces_of
 from feitian_sim.experiments.results import summary as summaries
 from feitian_sim.experiments.results.confinement import make_folder, remove, write_file
 from feitian_sim.experiments.results.drawings import keep_drawings
@@ -134,7 +133,7 @@ def _simulate(
 ) -> None:
     scenario = loaded.scenario
     runs = scenario.runs + (1 if scenario.twin else 0)
-    reporter = ProgressReporter(listener, runs, scenario.duration / SECOND, pieces_of(loaded) if listener else ())
+    reporter = ProgressReporter(listener, runs, scenario.duration / SECOND)
     with refusing(folder.final):
         write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
         copy_own_classes(loaded.policies, folder.path)
