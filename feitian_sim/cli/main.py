@@ -15,36 +15,49 @@ from feitian_sim.cli.error_handler import guarded
 from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.trust import Trust, announcing, trusting
 
-#: Every subcommand, with its module and its line in ``--help``, so that help imports none of them.
-COMMANDS: dict[str, tuple[str, str]] = {
-    "run": ("feitian_sim.cli.run", "Run a scenario and write its results."),
-    "sweep": ("feitian_sim.cli.sweep", "Run a scenario at all combinations of the values on its axes."),
-    "compare": ("feitian_sim.cli.compare", "Compare variants of a scenario under the same random draws."),
-    "place": ("feitian_sim.cli.place", "Compare the layouts of placement policies, without simulating."),
-    "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability, traffic and cost."),
-    "dayu": ("feitian_sim.cli.dayu", "Plan and carry out rollouts of new versions, also step by step."),
-    "check": ("feitian_sim.cli.check", "Search for failures under random faults, with many seeds."),
-    "resume": ("feitian_sim.cli.resume", "Continue a sweep or a comparison that was stopped."),
-    "status": ("feitian_sim.cli.resume", "Show the progress of a sweep or a comparison."),
-    "validate": ("feitian_sim.cli.validate", "Compare simulated results with published ones."),
-    "verify": ("feitian_sim.cli.verify", "Run a result again and compare the digests."),
-    "diff": ("feitian_sim.cli.diff", "Find the first event that differs between two runs."),
-    "why": ("feitian_sim.cli.why", "Find out why something happened: its causes, back to the fault."),
-    "explore": ("feitian_sim.cli.explore", "Look into a run in the browser: racks, plots, facts and stories."),
-    "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
-    "plot": ("feitian_sim.cli.report", "Draw the figures of results."),
-    "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
-    "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
-    "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
-    "estimate": ("feitian_sim.cli.estimate", "Estimate run time and memory roughly."),
-    "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
-    "explain": ("feitian_sim.cli.reference", "Explain a key, a metric or an id."),
-    "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),
-    "init": ("feitian_sim.cli.init", "Write an example scenario to start from."),
-    "doctor": ("feitian_sim.cli.doctor", "Check the environment: versions, folders, disk space."),
-    "completion": ("feitian_sim.cli.completion", "Print the completion script for bash, zsh or fish."),
-    "version": ("feitian_sim.cli.version", "Print the version."),
+#: The subcommands by purpose, each with its module and its line in ``--help``, so that help imports none of them.
+GROUPS: dict[str, dict[str, tuple[str, str]]] = {
+    "Write a scenario": {
+        "init": ("feitian_sim.cli.init", "Write an example scenario to start from."),
+        "lint": ("feitian_sim.cli.lint", "Check scenario files without running them."),
+        "show": ("feitian_sim.cli.lint", "Print a scenario with all defaults and settings filled in."),
+        "estimate": ("feitian_sim.cli.estimate", "Estimate run time and memory roughly."),
+    },
+    "Simulate": {
+        "run": ("feitian_sim.cli.run", "Run a scenario and write its results."),
+        "sweep": ("feitian_sim.cli.sweep", "Run a scenario at all combinations of the values on its axes."),
+        "compare": ("feitian_sim.cli.compare", "Compare variants of a scenario under the same random draws."),
+        "resume": ("feitian_sim.cli.resume", "Continue a sweep or a comparison that was stopped."),
+        "status": ("feitian_sim.cli.resume", "Show the progress of a sweep or a comparison."),
+        "dayu": ("feitian_sim.cli.dayu", "Plan and carry out rollouts of new versions, also step by step."),
+    },
+    "Plan capacity": {
+        "place": ("feitian_sim.cli.place", "Compare the layouts of placement policies, without simulating."),
+        "durability": ("feitian_sim.cli.durability", "Compare policies and codes by durability, traffic and cost."),
+    },
+    "Inspect results": {
+        "report": ("feitian_sim.cli.report", "Draw the figures and the HTML page of results again."),
+        "explore": ("feitian_sim.cli.explore", "Look into a run in the browser: racks, plots, facts and stories."),
+        "why": ("feitian_sim.cli.why", "Find out why something happened: its causes, back to the fault."),
+        "export": ("feitian_sim.cli.export", "Write results in formats of other tools."),
+    },
+    "Test and reproduce": {
+        "check": ("feitian_sim.cli.check", "Search for failures under random faults, with many seeds."),
+        "validate": ("feitian_sim.cli.validate", "Compare simulated results with published ones."),
+        "verify": ("feitian_sim.cli.verify", "Run a result again and compare the digests."),
+        "diff": ("feitian_sim.cli.diff", "Find the first event that differs between two runs."),
+    },
+    "Reference and setup": {
+        "list": ("feitian_sim.cli.reference", "List scenarios, faults, policies, workloads, metrics and more."),
+        "explain": ("feitian_sim.cli.reference", "Explain a key, a metric or an id."),
+        "schema": ("feitian_sim.cli.reference", "Print the JSON Schema of scenario files, for editors."),
+        "doctor": ("feitian_sim.cli.doctor", "Check the environment: versions, folders, disk space."),
+        "completion": ("feitian_sim.cli.completion", "Print the completion script for bash, zsh or fish."),
+    },
 }
+COMMANDS = {name: entry for group in GROUPS.values() for name, entry in group.items()}
+#: Removed subcommands and their replacements.
+_REPLACED = {"plot": "feitian report --figures-only DIR", "version": "feitian --version"}
 
 #: What a command lets a scenario do (SECURITY.md). Any other command has ``Trust.NONE``; ``dayu`` has its own table.
 TRUST: dict[str, Trust] = {
@@ -57,7 +70,7 @@ class Commands(click.Group):
     """The group of subcommands; imports a subcommand when it is needed."""
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        """Names in the order of the table: the most used first."""
+        """Names in the order of the table."""
         return list(COMMANDS)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
@@ -71,6 +84,8 @@ class Commands(click.Group):
 
     def resolve_command(self, ctx: click.Context, args: list[str]) -> tuple[str | None, click.Command | None, list[str]]:
         """Find the subcommand; for an unknown one, suggest the most similar."""
+        if args and args[0] in _REPLACED:
+            raise click.UsageError(f"there is no command {args[0]!r}: use `{_REPLACED[args[0]]}`", ctx)
         if args and args[0] not in COMMANDS and not args[0].startswith("-"):
             from difflib import get_close_matches
 
@@ -80,13 +95,22 @@ class Commands(click.Group):
         return super().resolve_command(ctx, args)
 
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        """Print the lines of the table."""
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, line) for name, (_, line) in COMMANDS.items()])
+        """Print one section for each group."""
+        width = max(map(len, COMMANDS))
+        for title, group in GROUPS.items():
+            with formatter.section(title):
+                formatter.write_dl([(name.ljust(width), line) for name, (_, line) in group.items()])
 
 
 @click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
-@click.option("--version", is_flag=True, is_eager=True, expose_value=False, callback=lambda *given: _version(*given))
+@click.option(
+    "--version",
+    is_flag=True,
+    is_eager=True,
+    expose_value=False,
+    callback=lambda *given: _version(*given),
+    help="Print the version and exit.",
+)
 @click.option("--debug", is_flag=True, help="Show tracebacks.")
 @click.pass_context
 def feitian(ctx: click.Context, debug: bool) -> None:

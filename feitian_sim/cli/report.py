@@ -1,7 +1,8 @@
-"""``feitian report`` and ``feitian plot``: draw the figures and the page of existing results."""
+"""``feitian report``: draws the figures and the page of existing results."""
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -17,23 +18,20 @@ FORMATS = ("svg", "pdf", "png")
 
 @click.command("report", cls=ResultsCommand, short_help="Draw the figures and the HTML page of results again.")
 @click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
-def report_command(directories: tuple[Path, ...]) -> None:
+@click.option("--figures-only", is_flag=True, help="Write only the figures, as SVG, PDF and PNG, and their data as CSV.")
+@click.option(
+    "--format",
+    "formats",
+    multiple=True,
+    type=click.Choice(FORMATS),
+    help="Only this format; implies --figures-only. Repeatable.",
+)
+def report_command(directories: tuple[Path, ...], figures_only: bool, formats: tuple[str, ...]) -> None:
     """Write report.html and all figures into each results folder DIR."""
-    from feitian_sim.report import report
+    from feitian_sim.report import render, report
 
     for directory in directories:
-        _draw(directory, lambda folder: report(folder))
-
-
-@click.command("plot", cls=ResultsCommand, short_help="Draw the figures of results.")
-@click.argument("directories", nargs=-1, required=True, type=click.Path(path_type=Path), metavar="DIR...")
-@click.option("--format", "formats", multiple=True, type=click.Choice(FORMATS), help="Only this format. Repeatable.")
-def plot_command(directories: tuple[Path, ...], formats: tuple[str, ...]) -> None:
-    """Write the figures of each results folder DIR as SVG, PDF and PNG, and their data as CSV."""
-    from feitian_sim.report import render
-
-    for directory in directories:
-        _draw(directory, lambda folder: render(folder, formats=formats or FORMATS))
+        _draw(directory, partial(render, formats=formats or FORMATS) if figures_only or formats else report)
 
 
 def _draw(directory: Path, draw: Callable[[Path], list[Path]]) -> None:

@@ -62,7 +62,7 @@ def readers(folder: Path) -> list[list[str]]:
     return [
         ["status", at], ["dayu", "status", at], ["verify", at, "-q"], ["diff", at, at, "-q"], ["why", at],
         ["compare", at, at], ["explore", at, "--no-open"], ["export", "wfformat", at],
-        ["export", "perfetto", at, "--calls", "0"], ["plot", at, "--format", "svg"], ["report", at],
+        ["export", "perfetto", at, "--calls", "0"], ["report", at, "--format", "svg"], ["report", at],
         ["resume", at, "--no-figures", "-q"],
     ]  # fmt: skip
 
@@ -250,8 +250,8 @@ def test_damaged_files_are_not_internal_errors(site: Site, kind: str):
         site.restore()
         for path in paths:
             damage(path)
-        # The same code draws for plot and report.
-        site.check([command for command in readers(folder) if command[0] != "plot"] if paths else [], paths[:1])
+        # The same code draws with and without --format.
+        site.check([command for command in readers(folder) if "--format" not in command] if paths else [], paths[:1])
 
 
 def test_a_bug_in_a_repeated_simulation_is_still_a_bug():

@@ -64,11 +64,10 @@ REPLAYS = {
 READS_RESULTS = {
     "status": "{compare}",
     "report": "{run}",
-    "plot": "{run}",
     "explore": "{run} --no-open",
     "export wfformat": "{run}",
 }
-NO_INPUT = {"list", "explain", "schema", "init", "doctor", "completion", "version"}
+NO_INPUT = {"list", "explain", "schema", "init", "doctor", "completion"}
 
 
 def commands(group: click.Group = feitian, prefix: str = "") -> Iterator[tuple[str, click.Command]]:

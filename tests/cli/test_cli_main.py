@@ -84,6 +84,12 @@ def test_debug_shows_the_traceback(capsys: pytest.CaptureFixture[str]) -> None:
     assert "Traceback" in capsys.readouterr().err
 
 
+@pytest.mark.parametrize(("old", "new"), [("plot", "feitian report --figures-only"), ("version", "feitian --version")])
+def test_a_removed_command_names_its_replacement(old: str, new: str, capsys: pytest.CaptureFixture[str]) -> None:
+    assert invoke([old]) == ExitCode.REFUSED
+    assert new in capsys.readouterr().err
+
+
 def test_an_unknown_command_names_the_nearest(capsys: pytest.CaptureFixture[str]) -> None:
     assert invoke(["rum"]) == ExitCode.REFUSED
     assert "did you mean 'run'?" in capsys.readouterr().err
