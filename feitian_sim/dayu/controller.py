@@ -30,6 +30,7 @@ from feitian_sim.dayu.messages import Action, AskProcess, Install, InstallEnded,
 from feitian_sim.dayu.moves import MachineMoves, Operators
 from feitian_sim.dayu.plan import PACKAGE, Role, most_at_once
 from feitian_sim.dayu.ports import node_at
+from feitian_sim.dayu.rollback import decide_gate
 from feitian_sim.dayu.turns import Turns
 from feitian_sim.kernel import HOUR, SECOND
 from feitian_sim.kuafu import CallError
@@ -404,14 +405,14 @@ class Controller:
         """Go on, or not: by what was found, or by the operator's answer where one is asked."""
         if not self._goes_on_at(rollout, place):
             return
-        asked = self._config.ask and rollout.what != "deploy"
-        verdict = self._config.care.on_alarm if found else "go"
-        if asked:
-            if self._database.asked >= len(self._config.answers):
-                self._sim.emit(GateWaits(rollout.number, place, found))
-                self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` asks")
-                return
-            verdict = self._config.answers[self._database.asked]
+        config = self._config
+        answers = config.answers[self._database.asked :]
+        decision = decide_gate(rollout.what, found, config.care.on_alarm, interactive=config.ask, answers=answers)
+        if decision is None:
+            self._sim.emit(GateWaits(rollout.number, place, found))
+            self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` asks")
+            return
+        verdict, asked = decision.verdict, decision.by_operator
         self._sim.emit(GateJudged(rollout.number, place, verdict, found))
         if verdict == "go":
             self._pass(rollout, place, asked=asked)

@@ -1,1 +1,5 @@
-"""Services for tenants: table service and object store. They use the platform through its clients alone."""
+"""Tenant services. They use the platform only through its clients.
+
+ECS (virtual machines), OSS (object storage), OTS (tables), RDS (relational databases), ODPS (SQL analytics) and ACE (web
+applications).
+"""

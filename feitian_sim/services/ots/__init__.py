@@ -3,7 +3,7 @@
 An *instance* is one service of Fuxi. Its key space has the rows of all tables, one table after the other (:mod:`.keys`).
 It is cut into partitions, each served by one worker at a time. A partition's rows are a log-structured merge tree on
 files of Pangu (:mod:`.partition`). So a worker may die at any time: another one loads the partition from its log and its
-files.
+files. Partition splits are decided by that framework, in :mod:`feitian_sim.fuxi.service.hotspot`.
 
 There is no master of tables. Which tables there are is in the *catalogue* (:mod:`.catalogue`), a table in the first
 partition. Clients read it, check requests by it, and find partitions by the service's table in Nuwa (:mod:`.client`).

@@ -33,6 +33,7 @@ from feitian_sim.services.rds.facts import (
     RestoreFailed,
     TakeoverRefused,
 )
+from feitian_sim.services.rds.failover import Failover, decide_failover
 from feitian_sim.services.rds.follower import Follower
 from feitian_sim.services.rds.lease import PrimaryLease
 from feitian_sim.services.rds.permissions import NEEDS
@@ -247,16 +248,22 @@ class Member:
         self.sim.emit(PrimaryElected(self.database.name, self.name, epoch))
         members, ok = yield from self._ask(self.lease.read_members)
         follower, storage = self._follower, self.storage
-        has_all = members is None or self.name in members
-        is_lossy = not has_all and self.database.allow_data_loss
-        if ok and not (has_all or is_lossy):
-            # Only the return of a member that has all can help.
+        decision = decide_failover(
+            self.name,
+            members,
+            in_sync_known=ok,
+            is_ready=follower is not None and storage.is_consistent,
+            allow_data_loss=self.database.allow_data_loss,
+        )
+        if decision is Failover.REFUSE:
             self.sim.emit(TakeoverRefused(self.database.name, self.name))
             self._stand_later(self.database.replication.session)
             return
-        if not ok or follower is None or not storage.is_consistent:
+        if decision is Failover.WAIT:
             self._stand_later(self.database.replication.retry)
             return
+        assert follower is not None, "a member that is ready follows"
+        is_lossy = decision is Failover.PROMOTE_WITH_DATA_LOSS
         if members is None and self.database.restore is not None and not (yield from self._restore()):
             return
         yield from follower.finish(epoch)

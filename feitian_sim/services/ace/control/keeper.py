@@ -19,7 +19,8 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.config import ApplicationConfig
 from feitian_sim.services.ace.control.fleet import Fleet
 from feitian_sim.services.ace.control.records import AppInstance, Application, packed
-from feitian_sim.services.ace.control.rolling import MIN_REQUESTS, Answers, fault_of, is_complete, next_step
+from feitian_sim.services.ace.control.rollback import Answers, decide_release
+from feitian_sim.services.ace.control.rolling import is_complete, next_step
 from feitian_sim.services.ace.control.scaling import Load, Scaler
 from feitian_sim.services.ace.facts import (
     InstanceLeaving,
@@ -244,23 +245,19 @@ class Keeper:
         record, rollout = self.record, self.config.rollout
         if not record.released_ns:
             return
-        new = self._answers.get(record.version, Answers())
-        is_late = self._sim.now - self._progress_ns >= rollout.healthy_within
-        fault = fault_of(new, self._answers.get(record.good, Answers()), rollout.errors, 1 if is_late else MIN_REQUESTS)
-        if not fault and is_complete(record, available):
-            is_unproven = new.requests < MIN_REQUESTS and record.version != record.good
-            if is_unproven and self._has_traffic and not is_late:
-                # The release stays open, so it can still be rolled back.
-                return
-            self._end_release("done", f"only {new.requests} requests tested it" if is_unproven else "")
-            self._change(replace(record, good=record.version, released_ns=0))
-            return
-        if not fault and is_late:
-            fault = "it does not get healthy"
-        # The way back to the last good version has no other way out.
-        if fault and record.version != record.good:
-            self._end_release("rolled-back", fault)
-            self._change(replace(record, version=record.good, released_ns=0))
+        decision = decide_release(
+            self._answers.get(record.version, Answers()),
+            self._answers.get(record.good, Answers()),
+            rollout.errors,
+            is_complete=is_complete(record, available),
+            is_late=self._sim.now - self._progress_ns >= rollout.healthy_within,
+            has_traffic=self._has_traffic,
+            can_roll_back=record.version != record.good,
+        )
+        if decision is not None:
+            self._end_release(decision.outcome, decision.reason)
+            version = record.version if decision.outcome == "done" else record.good
+            self._change(replace(record, version=version, good=version, released_ns=0))
 
     def _end_release(self, outcome: str, why: str) -> None:
         record = self.record

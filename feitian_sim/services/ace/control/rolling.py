@@ -14,9 +14,6 @@ from dataclasses import dataclass
 
 from feitian_sim.services.ace.control.records import AppInstance, Application
 
-#: A version is judged by its errors when it has answered so many requests.
-MIN_REQUESTS = 20
-
 
 @dataclass(frozen=True, slots=True)
 class Step:
@@ -58,23 +55,3 @@ def is_complete(application: Application, available: Collection[str]) -> bool:
     staying = application.staying
     is_new = all(one.version == application.version for one in staying)
     return is_new and len([one for one in staying if one.name in available]) >= application.wanted
-
-
-@dataclass(slots=True)
-class Answers:
-    """Requests that a version has answered, and those of them with an error."""
-
-    requests: int = 0
-    errors: int = 0
-
-    @property
-    def errors_ratio(self) -> float:
-        """Share of the errors."""
-        return self.errors / self.requests if self.requests else 0.0
-
-
-def fault_of(new: Answers, old: Answers, most: float, min_requests: int = MIN_REQUESTS) -> str:
-    """What is wrong with the answers of a new version; empty if nothing is. ``most``: how much worse it may be."""
-    if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + most:
-        return ""
-    return f"{new.errors} of its {new.requests} requests ended with an error"

@@ -1,0 +1,68 @@
+"""Rollback decision: whether a release finishes, rolls back or stays open. Pure.
+
+A release rolls back if its error rate exceeds that of the last good version by too much, or if it misses its progress
+deadline. :mod:`.keeper` carries out the decision.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Literal
+
+#: A version is judged by its errors when it has answered so many requests.
+MIN_REQUESTS = 20
+
+
+@dataclass(slots=True)
+class Answers:
+    """Requests that a version has answered, and those of them with an error."""
+
+    requests: int = 0
+    errors: int = 0
+
+    @property
+    def errors_ratio(self) -> float:
+        """Share of the errors."""
+        return self.errors / self.requests if self.requests else 0.0
+
+
+def fault_of(new: Answers, old: Answers, most: float, min_requests: int = MIN_REQUESTS) -> str:
+    """What is wrong with the answers of a new version; empty if nothing is. ``most``: how much worse it may be."""
+    if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + most:
+        return ""
+    return f"{new.errors} of its {new.requests} requests ended with an error"
+
+
+@dataclass(frozen=True, slots=True)
+class ReleaseDecision:
+    """How a release ends, and why."""
+
+    outcome: Literal["done", "rolled-back"]
+    reason: str = ""
+
+
+def decide_release(
+    new: Answers,
+    good: Answers,
+    error_margin: float,
+    *,
+    is_complete: bool,
+    is_late: bool,
+    has_traffic: bool,
+    can_roll_back: bool,
+) -> ReleaseDecision | None:
+    """Decide from the responses of the new and the last good version; None while the release stays open.
+
+    ``is_complete``: all instances run the new version and are available. ``is_late``: the progress deadline has passed.
+    ``can_roll_back`` is false if the released version is the last good one.
+    """
+    fault = fault_of(new, good, error_margin, 1 if is_late else MIN_REQUESTS)
+    if not fault and is_complete:
+        is_unproven = new.requests < MIN_REQUESTS and can_roll_back
+        if is_unproven and has_traffic and not is_late:
+            # The release stays open, so it can still be rolled back.
+            return None
+        return ReleaseDecision("done", f"only {new.requests} requests tested it" if is_unproven else "")
+    if not fault and is_late:
+        fault = "it does not get healthy"
+    return ReleaseDecision("rolled-back", fault) if fault and can_roll_back else None

@@ -1,0 +1,40 @@
+"""Failover decision: whether a member that has won the primary lease is promoted. Pure.
+
+Nuwa stores the *in-sync set*: the members that have every committed transaction. Promoting any other member would lose
+commits, so that is refused unless the database allows data loss. :mod:`.member` carries out the decision.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from enum import Enum, auto
+
+
+class Failover(Enum):
+    """What the lease holder does."""
+
+    PROMOTE = auto()
+    #: Promote a member that may lack committed transactions.
+    PROMOTE_WITH_DATA_LOSS = auto()
+    #: Release the lease: only the return of an in-sync member can help.
+    REFUSE = auto()
+    #: Release the lease and retry soon: the obstacle is temporary.
+    WAIT = auto()
+
+
+def decide_failover(
+    candidate: str, in_sync: Collection[str] | None, *, in_sync_known: bool, is_ready: bool, allow_data_loss: bool
+) -> Failover:
+    """Decide whether to promote ``candidate``.
+
+    ``in_sync`` is None for a database that never had a primary. ``in_sync_known`` is false if reading it failed.
+    ``is_ready`` means that the candidate has recovered and its storage is consistent.
+    """
+    if not in_sync_known:
+        return Failover.WAIT
+    has_all_commits = in_sync is None or candidate in in_sync
+    if not has_all_commits and not allow_data_loss:
+        return Failover.REFUSE
+    if not is_ready:
+        return Failover.WAIT
+    return Failover.PROMOTE if has_all_commits else Failover.PROMOTE_WITH_DATA_LOSS
