@@ -79,7 +79,7 @@ validate: $(READY)  ## run every validation scenario: simulated beside published
 	$(BIN)/feitian validate
 
 determinism: $(DEVELOPING)  ## the same digest under other hash seeds, Pythons, processors and libraries: a table
-	$(BIN)/python -m feitian_sim.experiments.determinism
+	$(BIN)/python -m tests.determinism.table
 
 clean:  ## remove what was built and run (the reference results stay)
 	rm -rf $(VENV) .venv-3.* .pytest_cache .mypy_cache .ruff_cache .import_linter_cache .hypothesis

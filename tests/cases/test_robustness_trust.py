@@ -155,8 +155,7 @@ def test_only_known_modules_can_execute_code():
                 found.add(file.relative_to(package).as_posix())
     assert found <= {
         *("scenario/plugins.py", "scenario/glossary.py", "cli/main.py", "runtime/subsystem.py", "kernel/record.py"),
-        *("kernel/facts.py", "checking/determinism_guard.py", "experiments/double_run.py"),
-        "experiments/determinism_probe.py",
+        *("kernel/facts.py", "checking/determinism_guard.py"),
     }
 
 

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from feitian_sim.experiments.determinism import Variation, compared, observe, variations
+from tests.determinism.table import Variation, compared, observe, variations
 
 PLAIN: dict[str, Any] = {
     "digests": ["aa"],

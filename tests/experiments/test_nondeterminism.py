@@ -5,10 +5,10 @@ from __future__ import annotations
 import plants
 import pytest
 
-from feitian_sim.experiments.double_run import SAME_PROCESS, DoubleRun, DoubleRunError, double_run
 from feitian_sim.kernel import SECOND
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.load import load_text
+from tests.determinism.double_run import SAME_PROCESS, DoubleRun, DoubleRunError, double_run
 
 SMALL = """\
 name: small

@@ -23,14 +23,14 @@ exec(compile(Path(__path__[0], "__init__.py").read_text(), __path__[0], "exec"))
 COMMAND = "import sys\nfrom feitian_sim.cli.main import main\nif __name__ == '__main__':\n    main()\n"
 DOUBLE_RUN = """\
 import sys
-from feitian_sim.experiments.double_run import double_run
+from tests.determinism.double_run import double_run
 from feitian_sim.scenario import load
 if __name__ == "__main__":
     assert double_run(load(sys.argv[1])).equal
 """
 DETERMINISM = """\
 import sys
-from feitian_sim.experiments.determinism import Variation, observe
+from tests.determinism.table import Variation, observe
 if __name__ == "__main__":
     assert observe(Variation("plain"), sys.argv[1])["digests"]
 """

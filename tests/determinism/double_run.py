@@ -39,7 +39,7 @@ from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import Platform, build
 
 SAME_PROCESS = "twice in one process"
-_PROBE = "feitian_sim.experiments.double_run_probe"
+_PROBE = "tests.determinism.double_run_probe"
 
 #: A function that prepares a platform before it runs.
 Prepare = Callable[[Platform], object]

@@ -1,6 +1,6 @@
 """Process of the determinism table: runs a scenario and reports properties of the process.
 
-``python -m feitian_sim.experiments.determinism_probe SCENARIO SEED TIMES [KEY=VALUE]...`` prints one JSON document: the
+``python -m tests.determinism.table_probe SCENARIO SEED TIMES [KEY=VALUE]...`` prints one JSON document: the
 digests, and observations that show whether a variation (hash seed, processor features, libm, BLAS) took effect: the
 hash of a text, numpy's features in use, sums over many values of functions that are known to vary.
 """

@@ -28,7 +28,7 @@ _PYTHONS = ("3.11", "3.12", "3.13")
 _FEATURES = "X86_V4 X86_V3 AVX512F AVX512_SKX AVX512_CLX AVX512_CNL AVX512_ICL AVX512_SPR AVX2 FMA3"
 _LIBM = "glibc.cpu.hwcaps=-AVX512F,-FMA,-FMA4,-AVX2,-AVX2_Usable,-FMA_Usable,-AVX512F_Usable"
 _BLAS_CORES = ("Prescott", "Nehalem", "Haswell")
-_PROBE = "feitian_sim.experiments.determinism_probe"
+_PROBE = "tests.determinism.table_probe"
 
 Observed = Mapping[str, Any]
 

@@ -1,4 +1,4 @@
-"""The other process of a double run: ``python -m feitian_sim.experiments.double_run_probe``, with its task on stdin.
+"""The other process of a double run: ``python -m tests.determinism.double_run_probe``, with its task on stdin.
 
 It reads one JSON document (scenario, run, seed, data, prepare, folder, expected), runs, and prints one with both
 digests. It writes its event trace into the folder only if the digest is not the expected one, so that equal runs write
@@ -11,9 +11,9 @@ import json
 import sys
 from pathlib import Path
 
-from feitian_sim.experiments.double_run import recorded
 from feitian_sim.experiments.results.event_files import write_events
 from feitian_sim.scenario import load
+from tests.determinism.double_run import recorded
 
 if __name__ == "__main__":
     _task = json.loads(sys.stdin.read())
