@@ -7,7 +7,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.fuxi.service.record_log import RecordLog
+from feitian_sim.services.common.record_log import RecordLog
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.host.server import EcsHost
 from feitian_sim.services.ecs.master.controller import Controller

@@ -13,15 +13,14 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.fuxi.client import FuxiClient
-from feitian_sim.fuxi.service.record_log import RecordLog
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel import Simulation
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
+from feitian_sim.services.common.record_log import RecordLog
 from feitian_sim.services.odps import messages as m
 from feitian_sim.services.odps.permissions import NEEDS
 from feitian_sim.services.odps.ports import MASTER_PORT, MASTER_ROLE
@@ -114,17 +113,7 @@ class OdpsMaster(ElectedServer[Term]):
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"odps.master.{epoch}")
         log = RecordLog(sim, process.owner, pangu, f"{FOLDER}/master/", epoch, KINDS, lambda: self._lost(epoch))
-        while True:
-            try:
-                yield from log.open()
-            except PanguError:
-                # Without Pangu there are no tables. If another master has the log, it is elected.
-                yield sim.timeout(SECOND)
-            else:
-                break
-            if not self.is_elected or self.epoch != epoch:
-                return
-        if not self.is_elected or self.epoch != epoch:
+        if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
             return
         config, contents = parts.queries.config, parts.queries.contents
         warehouse = Warehouse(sim, process.owner, log, pangu, config, contents)

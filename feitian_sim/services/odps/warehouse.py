@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import Any
 
-from feitian_sim.fuxi.service.record_log import Change, RecordLog
 from feitian_sim.kernel import DAY, Owner, Simulation, Timer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
+from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.odps.config import OdpsConfig
 from feitian_sim.services.odps.facts import TableChanged
 from feitian_sim.services.odps.records import Partition, Table

@@ -15,11 +15,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Protocol
 
-from feitian_sim.fuxi.service.record_log import Change, RecordLog
 from feitian_sim.kernel import SECOND, Timer
 from feitian_sim.kuafu import CallError, IncomingCall
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
+from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig

@@ -12,11 +12,11 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.fuxi.service.record_log import Change
 from feitian_sim.kernel import SECOND, SimulatedError, Simulation
 from feitian_sim.kuafu import CallFailed, IncomingCall
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.server_process import ServerProcess
+from feitian_sim.services.common.record_log import Change
 from feitian_sim.services.ecs import errors
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.errors import EcsError

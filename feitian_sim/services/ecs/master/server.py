@@ -10,15 +10,14 @@ from collections.abc import Callable, Generator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.fuxi.service.record_log import Change, RecordLog
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import SECOND, Simulation, Stream
+from feitian_sim.kernel import Simulation, Stream
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
-from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.runtime.elected_server import ElectedServer
 from feitian_sim.runtime.leader_election import LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
+from feitian_sim.services.common.record_log import Change, RecordLog
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.config import EcsConfig
 from feitian_sim.services.ecs.facts import InstanceRecorded
@@ -96,17 +95,7 @@ class EcsMaster(ElectedServer[Term]):
         parts, process, sim = self._parts, self.process, self._sim
         pangu = parts.pangu(process, f"ecs.master.{epoch}")
         log = RecordLog(sim, process.owner, pangu, FOLDER, epoch, KINDS, lambda: self._lost(epoch), self._tell_recorded)
-        while True:
-            try:
-                yield from log.open()
-            except PanguError:
-                # Without Pangu no instance could have a disk. If another master has the log, it is elected.
-                yield sim.timeout(SECOND)
-            else:
-                break
-            if not self.is_elected or self.epoch != epoch:
-                return
-        if not self.is_elected or self.epoch != epoch:
+        if not (yield from log.open_as_leader(lambda: self.is_elected and self.epoch == epoch)):
             return
         stream = parts.stream(f"term {epoch}")
         roster = Roster(parts.config.hosts, parts.policy, stream, parts.machines, sim.now, epoch)

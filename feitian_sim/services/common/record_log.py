@@ -16,7 +16,7 @@ from typing import Any, TypeVar
 import msgpack
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import SECOND, Owner, Simulation
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 
@@ -49,6 +49,7 @@ class RecordLog:
         on_lost: Callable[[], object],
         on_durable: Callable[[Sequence[Change]], object] = lambda _: None,
     ) -> None:
+        self._sim = sim
         self._owner = owner
         self._on_lost = on_lost
         self._on_durable = on_durable
@@ -61,6 +62,18 @@ class RecordLog:
         # Writes so far, those that are durable, and what waits for them: the number of the write, and the callback.
         self._written = self._durable = 0
         self._waiting: deque[tuple[int, Callable[[], object]]] = deque()
+
+    def open_as_leader(self, is_leader: Callable[[], bool]) -> Generator[Any, Any, bool]:
+        """Open the log, retrying while Pangu fails and the server leads. Returns whether it still leads."""
+        while True:
+            try:
+                yield from self.open()
+            except PanguError:
+                yield self._sim.timeout(SECOND)
+                if not is_leader():
+                    return False
+            else:
+                return is_leader()
 
     def open(self) -> Steps:
         """Take the log over and read the records. Raises :class:`PanguError`."""
