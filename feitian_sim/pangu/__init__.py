@@ -62,7 +62,7 @@ replicas. Copies that are no longer read are dropped.
 *How the code is built.* Decisions are pure: :class:`.master.master.Master` takes requests, answers and times, and
 returns effects (:mod:`.master.effects`). Thin processes act: :mod:`.master.server`, :mod:`.chunkserver.server`,
 :mod:`.client.client`, which :mod:`.wiring` puts on machines. Heartbeats that cannot be missed are elided
-(:mod:`feitian_sim.runtime.heartbeats`); repairs of a whole year run in bundles (:mod:`.master.repair_batches`). What
+(:mod:`feitian_sim.runtime.heartbeats`); repairs of a whole year run in the batched model (:mod:`.batched`). What
 the disks really hold is in :mod:`.observer.ground_truth`, which only metrics and checks read. To follow one write
 through the code, read :mod:`.client.write_operations`, :mod:`.master.chunk_requests` and :mod:`.chunkserver.primary`,
 in this order.

@@ -120,12 +120,6 @@ class RepairConfig(StrictModel):
         description="A chunk that could not be repaired is tried again after this; default 30s. Source: ten "
         "heartbeats, so that what was wrong is known by then.",
     )
-    bundle: Literal["none", "rack-pair"] = Field(
-        default="none",
-        description="Whether repairs run chunk by chunk, or as bundles, one per failed server or disk and pair of "
-        "racks, for simulations of a year, to which source, target and spread do not apply; under a code they "
-        "run piece by piece; default none. Source: the design, rule 5.",
-    )
 
 
 class CodingConfig(StrictModel):

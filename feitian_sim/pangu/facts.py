@@ -55,7 +55,7 @@ class ReplicasLost(Fact):
 
 @fact("pangu.repair")
 class Repair(Fact):
-    """Missing replicas were restored; a bundle restores several chunks. ``copies_left`` counts before it.
+    """Missing replicas were restored; a batch restores several. ``copies_left`` counts before it.
 
     Of a piece of a stripe, ``copies_left`` is the fewest losses that would have destroyed data, and ``source`` is one of
     the servers that were read (``pangu.piece_rebuilt``).

@@ -407,7 +407,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.chunk_repair_after_detection_s",
         "s",
         "Per restored copy, time from the chunk's entry into the master's repair queue (after detection) to the end of "
-        "the repair (pangu.repair: time_s - queued_s; a bundle counts once per chunk in it). A chunk that still lacks "
+        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that still lacks "
         "copies counts with the time until the end of the run, also if no copy is on a living server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,

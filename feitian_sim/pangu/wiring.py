@@ -16,7 +16,6 @@ from feitian_sim.kernel import Owner, ScenarioError, SimulatedError, Simulation
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu import dataset as datasets
 from feitian_sim.pangu.chunkserver.local_replicas import LocalReplicas
-from feitian_sim.pangu.chunkserver.repair_batch_runner import BundleRunner
 from feitian_sim.pangu.chunkserver.server import CHUNK_SERVER_PORT, CHUNK_SERVER_ROLE, ChunkServer
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
@@ -151,7 +150,6 @@ class PanguCell:
             preloaded_chunks=lambda: self._dataset.chunk_count,
             core_of=self._core,
             address_of=self.address_of,
-            start_batch=BundleRunner(datacenter, self.keepers, config.repair).start,
             election=self._election,
             identities=self._identities,
             on_turn=lambda: self.hearts.review(),

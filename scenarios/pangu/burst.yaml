@@ -21,7 +21,6 @@ pangu:
   replicas: 3
   heartbeat: {timeout: 2m}
   dataset: {bytes: 40TB, file_size: 1GiB}
-  repair: {bundle: rack-pair}
   survey: {bursts: [1%, 3, 5, 20, 50, 100, 200]}
 
 faults:

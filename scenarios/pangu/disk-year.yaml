@@ -5,7 +5,7 @@ description: >-
   Failures are the rows of 2019 of the disk failures of Alpine, the file system of ORNL's Summit (doi
   10.13139/OLCF/2441482). The simulated cluster is a cut of that machine: the racks, enclosures and slots with the
   lowest numbers, so that the failures per disk and year stay those of the trace; rows outside the cut are counted as
-  dropped. Repairs run as bundles, one per failed disk and pair of racks.
+  dropped. Repairs run in the batched model.
 seed: 42
 duration: 52week
 
@@ -16,8 +16,8 @@ cluster:
   network: {kind: tree, oversubscription: 4}
 
 pangu:
+  model: batched
   replicas: 3
-  repair: {bundle: rack-pair}
   dataset: {bytes: 20TB, file_size: 1GiB}
 
 faults:

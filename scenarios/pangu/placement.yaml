@@ -21,7 +21,7 @@ cluster:
 pangu:
   replicas: 3
   heartbeat: {timeout: 1m}
-  repair: {rate: 50MB/s, bundle: none}
+  repair: {rate: 50MB/s}
   dataset: {bytes: 4TB, file_size: 1GiB}
   survey: {bursts: [1%, 3, 4, 5, 20, 50, 100, 200]}
 

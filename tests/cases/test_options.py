@@ -72,8 +72,6 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("pangu.block_file.slow_after", "pangu.block_file.slow_after=5s", READ),
     ("pangu.request.write_cost", "pangu.request.write_cost=1ms", f"load=[{{{ONLINE}, mix: oltp}}]"),
     ("pangu.coding.delay", "pangu.coding.delay=1s"),
-    ("pangu.repair.bundle", "pangu.repair.bundle=rack-pair", "pangu.redundancy=rs-6-3"),
-    ("pangu.repair.per_server", "pangu.repair={bundle: rack-pair, per_server: 8}"),
     ("pangu.repair.per_cluster_share", "pangu.repair={per_cluster: 5, per_cluster_share: 10%}"),
     ("pangu.repair.rate", "pangu.repair.rate=1MB/s", "durability={repair: {time: 1h}}"),
     ("pangu.survey", "pangu={survey: {}}"),

@@ -50,7 +50,6 @@ IN_MEMORY = "it is served from memory"
 FEW_CALLS = "it makes so few calls that they are nothing beside its data"
 LONG = "a few round trips are nothing beside its other costs"
 MIGRATES = "vacating a host copies the memory of its instances over the network"
-BUNDLED = "a bundle is one transfer, without messages"
 DECIDES = "it makes placement decisions at one instant, on no hardware"
 
 Measure = Callable[[Ran, list[float]], float]
@@ -189,7 +188,6 @@ MATRIX = dict([
             start=30, end=36),
     repairing("repair of replicas", "replicas: 3", cpu=FEW_CALLS),
     repairing("repair of stripes", "redundancy: rs-2-1"),
-    repairing("repair in bundles", "replicas: 3", "bundle: rack-pair", latency=BUNDLED, cpu=BUNDLED),
     repairing("drain", "replicas: 3", event=DRAIN),
     repairing("batched repair of replicas", "model: batched", **BATCHED),
     repairing("batched repair of stripes", "model: batched, redundancy: rs-2-1", **BATCHED),

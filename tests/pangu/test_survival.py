@@ -19,16 +19,15 @@ pangu:
   masters: 1
   placement: {placement}
   heartbeat: {{timeout: 10s}}
-  repair: {{bundle: {bundle}}}
   dataset: {{bytes: 40GiB, file_size: 64MiB}}
 faults:
   - {{kind: {kind}, at: 20s, target: {{rack: [r1, r2, r3, r4, r5, r6, r7], mode: fixed, value: 8}}}}
 """
 
 
-def ran(kind: str, placement: str = "random", bundle: str = "none", run: int = 0) -> tuple[Ran, int]:
+def ran(kind: str, placement: str = "random", run: int = 0) -> tuple[Ran, int]:
     """A run in which eight machines strike out at one time, and how many chunks lay on these alone."""
-    platform = build(load_text(CELL.format(kind=kind, placement=placement, bundle=bundle)), run)
+    platform = build(load_text(CELL.format(kind=kind, placement=placement)), run)
     core = platform.cell(PanguCell).masters.core
     assert core is not None
     rows = [core.context.locations.servers(chunk) for chunk in range(640)]
@@ -40,9 +39,8 @@ def ran(kind: str, placement: str = "random", bundle: str = "none", run: int = 0
 
 @pytest.mark.slow
 @pytest.mark.parametrize("placement", ["random", "rack-spread", "copyset"])
-@pytest.mark.parametrize("bundle", ["none", "rack-pair"])
-def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(placement: str, bundle: str):
-    found = [ran("machine-loss", placement, bundle, run) for run in range(3)]
+def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(placement: str):
+    found = [ran("machine-loss", placement, run) for run in range(3)]
     assert [done.metrics["pangu.chunks_lost"] for done, _ in found] == [on_them for _, on_them in found]
     if placement == "random":
         # 640 C(8,3)/C(24,3) = 17.7 in each run.
@@ -50,7 +48,7 @@ def test_what_machines_take_that_do_not_come_back_is_what_lay_on_them_alone(plac
 
 
 def test_the_master_may_be_among_the_lost():
-    text = CELL.format(kind="machine-loss", placement="random", bundle="none")
+    text = CELL.format(kind="machine-loss", placement="random")
     text = text.replace("rack: [r1, r2, r3, r4, r5, r6, r7], mode: fixed, value: 8", "rack: [r0, r1, r2], mode: all")
     platform = build(load_text(text), 0)
     core = platform.cell(PanguCell).masters.core

@@ -202,21 +202,15 @@ class LocalReplicas:
         self.on_change()
         return length_bytes
 
-    def put_clone(
-        self, chunk: int, version: int, disk: Disk, extents: Sequence[Extent], crc: int, *, known: bool = False
-    ) -> None:
-        """Store a replica that was copied from elsewhere, for which space was reserved.
-
-        ``known``: the master learns of it at this instant, so that no report is needed.
-        """
+    def put_clone(self, chunk: int, version: int, disk: Disk, extents: Sequence[Extent], crc: int) -> None:
+        """Store a replica that was copied from elsewhere, for which space was reserved."""
         old = self.store.get(chunk)
         if old is not None:
             self.machine.disks[old.disk].release(old.length_bytes)
         self._set_aside.pop(chunk, None)
         self.store.put(chunk, Replica(version, disk.index, extents, crc))
         self.on_copy(chunk)
-        if not known:
-            self.on_change()
+        self.on_change()
 
     def put_blocks(self, chunk: int, version: int, disk: Disk, length_bytes: int, blocks: BlockTable) -> None:
         """Store a replica of a random access file, for which space was reserved."""

@@ -1,6 +1,6 @@
 """The replica store of one chunk server: its replicas, as the disks would be found after any crash.
 
-Replicas that have not changed since they were placed (the dataset, bundles of repairs) are rows of sorted arrays; their
+Replicas that have not changed since they were placed (the dataset) are rows of sorted arrays; their
 content follows from a rule. A replica that was written to, or damaged, is an object with its own extents and checksum.
 The store outlives the process: only synced changes are made to it.
 """
@@ -132,13 +132,6 @@ class ReplicaStore:
             return np.zeros(len(chunks), dtype=np.bool_), np.zeros_like(chunks), np.zeros_like(chunks)
         rows = np.minimum(np.searchsorted(self._chunks, chunks.astype(_NUMBER)), len(self._chunks) - 1)
         return self._chunks[rows] == chunks, self._versions[rows], self._lengths[rows]
-
-    def has(self, chunks: Ints) -> npt.NDArray[np.bool_]:
-        """For each of ``chunks`` whether a replica is here."""
-        here = self.untouched(chunks)[0]
-        if self._own:
-            here |= np.array([chunk in self._own for chunk in chunks.tolist()], dtype=np.bool_)
-        return here
 
     def holdings(self) -> tuple[Ints, Ints, Ints]:
         """Chunks, versions and lengths of every replica, by chunk."""

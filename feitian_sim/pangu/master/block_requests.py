@@ -98,8 +98,6 @@ class BlockRequests:
         """Create a file with all its chunks, once per token, and open it."""
         context, config = self._context, self._context.config
         size_bytes, block_bytes = request.size_bytes, request.block_bytes
-        if config.repair.bundle != "none":
-            raise NamespaceError(f"pangu.repair.bundle: {config.repair.bundle} cannot repair random access files")
         if size_bytes <= 0 or block_bytes <= 0 or size_bytes % block_bytes or config.chunk_size % block_bytes:
             raise NamespaceError(
                 f"blocks of {block_bytes} bytes do not divide a file of {size_bytes} and chunks of {config.chunk_size}",

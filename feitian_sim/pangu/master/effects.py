@@ -49,23 +49,6 @@ class WakeAt:
 
 
 @record
-class Bundle:
-    """Repair many chunks at once: stands for a :class:`Send` of a clone command for each (DESIGN rule 5).
-
-    ``chunks``, ``sources``, ``targets``, ``lengths``: int64 columns of one length; all sources are in one rack, all
-    targets in another. ``slots``: clones that run at once, a share of the cluster's. Ends with
-    ``Master.bundle_done(number, failed, now)``.
-    """
-
-    number: int
-    chunks: Any
-    sources: Any
-    targets: Any
-    lengths: Any
-    slots: float
-
-
-@record
 class Log:
     """Write a record, which the core has applied already; ``then`` waits until it is durable."""
 
@@ -73,4 +56,4 @@ class Log:
     then: tuple[Effect, ...]
 
 
-Effect = Reply | Send | Emit | WakeAt | Bundle | Log
+Effect = Reply | Send | Emit | WakeAt | Log

@@ -11,10 +11,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from functools import partial
 
-from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel import Simulation, Timer
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.master.commit_log import CommitLog
-from feitian_sim.pangu.master.effects import Bundle, Effect, Emit, Log, Reply, Send, WakeAt
+from feitian_sim.pangu.master.effects import Effect, Emit, Log, Reply, Send, WakeAt
 from feitian_sim.pangu.master.master import Master
 from feitian_sim.pangu.master.trace import clone_ordered, drops_ordered, master_heard
 from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
@@ -23,8 +23,6 @@ from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
 
 #: What a master that is not the active one answers.
 NOT_ACTIVE = "this master is not the active one"
-#: Starts a batch of repairs: (batch, its owner, done), with done(number, chunks that could not be restored).
-StartBatch = Callable[[Bundle, Owner, Callable[[int, dict[int, None]], object]], object]
 
 
 class LeaderTerm:
@@ -37,7 +35,6 @@ class LeaderTerm:
         log: CommitLog,
         endpoint: Endpoint,
         address_of: Callable[[int], str],
-        start_batch: StartBatch,
         after_decision: Callable[[], object],
     ) -> None:
         self._sim = sim
@@ -45,7 +42,6 @@ class LeaderTerm:
         self._log = log
         self._endpoint = endpoint
         self._address_of = address_of
-        self._start_batch = start_batch
         self._after_decision = after_decision
         # It ends before its process does when another master is elected.
         self._owner = sim.owner(f"pangu.reign@{endpoint.machine.name}#{core.context.incarnation}")
@@ -106,8 +102,6 @@ class LeaderTerm:
                     elif self._is_traced and isinstance(order, DropReplicas):
                         self._tell_drops(effect.server, order.chunks, cause)
                     self._log.when_durable(partial(self._hold, effect))
-                case Bundle():
-                    self._log.when_durable(partial(self._start_batch, effect, self._owner, self._batch_done))
 
     def _tell_clone(self, order: CloneChunk | RebuildPiece, target: int) -> None:
         if self._sim.facts.wants(CloneOrdered):
@@ -135,9 +129,6 @@ class LeaderTerm:
                 self.run(self.core.answered(effect.server, effect.message, answer, self._sim.now), effect)
 
         self._endpoint.call(self._address_of(effect.server), effect.message, effect.deadline_ns, ended, ended)
-
-    def _batch_done(self, number: int, failed: dict[int, None]) -> None:
-        self.run(self.core.bundle_done(number, failed, self._sim.now))
 
     def _wake_at(self, time_ns: int) -> None:
         if self._wake is not None and self._wake.active:

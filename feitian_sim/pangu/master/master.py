@@ -9,7 +9,7 @@ filled.
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 from feitian_sim.kernel import Stream, Unfinished
@@ -31,7 +31,6 @@ from feitian_sim.pangu.master.membership_requests import RosterRequests
 from feitian_sim.pangu.master.migration import Migration
 from feitian_sim.pangu.master.namespace import NamespaceError
 from feitian_sim.pangu.master.repair import Clone, RepairPlanner
-from feitian_sim.pangu.master.repair_batches import Bundler
 from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.master.replicated_state import MasterState
 from feitian_sim.pangu.master.stripe_locations import StripeLocations
@@ -119,9 +118,6 @@ class Master:
         self._files = FileRequests(self.context, self._hot, self._chunks, now_ns)
         self._logs = LogRequests(self.context, self._files, self._chunks)
         self._blocks = BlockRequests(self.context, self._files, self._replicas, placing, self._copy_ended, now_ns)
-        self._bundler = (
-            Bundler(self.context, repairing) if config.repair.bundle == "rack-pair" and stripes is None else None
-        )
         self._migration = Migration(
             self.context, rebalancer or NoRebalance(), self._replicas, moving, self._is_changing, now_ns
         )
@@ -264,27 +260,6 @@ class Master:
                 return self._dropped(server, asked, reply, now_ns)
         return []
 
-    def bundle_done(self, number: int, failed: Collection[int], now_ns: int) -> list[Effect]:
-        """A bundle of repairs has ended; the chunks in ``failed`` are tried again later."""
-        assert self._bundler is not None
-        bundle, since_ns = self._bundler.done(number)
-        effects: list[Effect] = []
-        restored: list[tuple[int, int]] = []
-        for chunk, target in zip(bundle.chunks.tolist(), bundle.targets.tolist(), strict=True):
-            if chunk in failed:
-                self._try_later(chunk, since_ns, now_ns)
-                continue
-            if self.context.locations.copies(chunk) >= self.context.replicas:
-                # A server came back with its own replica meanwhile.
-                effects.append(self.context.drop(target, (chunk,)))
-            elif self.context.state.chunks.knows(chunk) and self.context.view.alive[target]:
-                restored.append((chunk, target))
-                effects += self._replicas.restored(chunk, target, now_ns)
-            self._notice_short(chunk, now_ns)
-        if restored:
-            effects.append(Emit(self._bundler.fact(bundle, len(restored))))
-        return self._go_on(effects, now_ns)
-
     def heard(self, server: int, at_ns: int) -> None:
         """An elided heartbeat arrived at ``at_ns``."""
         self.context.detector.heard(server, at_ns)
@@ -317,8 +292,6 @@ class Master:
         """Chunks that lack replicas, with since when; also those without a living one, unless they are lost."""
         found = [*self._replicas.unavailable_since(), *self.context.repair.open_since()]
         found += ((chunk, since_ns) for _, chunk, since_ns in self._retries)
-        if self._bundler is not None:
-            found += self._bundler.open_since()
         repairs: dict[int, int] = {}
         for chunk, since_ns in found:
             if self._is_short(chunk) and not self._replicas.is_lost(chunk):
@@ -327,9 +300,7 @@ class Master:
             yield Unfinished(Repair.kind, "", "", since_ns, chunks)
 
     def repair_state(self) -> tuple[int, int]:
-        """The clones or bundles in progress, and what other chunks wait for (:attr:`.RepairPlanner.waits_for`)."""
-        if self._bundler is not None and self._bundler.running_count:
-            return self._bundler.running_count, repair_limits.NONE
+        """The clones in progress, and what other chunks wait for (:attr:`.RepairPlanner.waits_for`)."""
         running, waits_for = self.context.repair.running_count, self.context.repair.waits_for
         if self._retries and not running and waits_for == repair_limits.NONE:
             return 0, repair_limits.RETRIES
@@ -482,11 +453,6 @@ class Master:
         return effects
 
     def _fill_slots(self, now_ns: int) -> list[Effect]:
-        if self._bundler is not None:
-            bundles, unplaced = self._bundler.plan(now_ns)
-            for chunk, since_ns in unplaced:
-                self._try_later(chunk, since_ns, now_ns)
-            return list(bundles)
         effects: list[Effect] = []
         repair = self.context.config.repair
         while self.context.repair.has_queued:

@@ -295,21 +295,6 @@ class RepairPlanner:
         """Clone the chunk from and to other servers than these, as long as there are others."""
         self._tried.setdefault(chunk, {}).update(dict.fromkeys(servers))
 
-    def take_all_waiting(self, now_ns: int) -> list[tuple[int, int]]:
-        """Every chunk that waits and can be repaired, with since when, most urgent first; for bundles."""
-        self._ripen(now_ns)
-        taken = []
-        for left, queue in enumerate(self._queues):
-            while queue:
-                chunk = queue.popleft()
-                if not self._still_waits(chunk, left):
-                    continue
-                if self._block(chunk, self._locations.servers(chunk)):
-                    self._defer("no living server beside its replicas has room")
-                else:
-                    taken.append((chunk, self._waiting.pop(chunk)))
-        return taken
-
     def _place(self, chunk: int) -> int:
         if self._config.order == "first-come":
             return 0

@@ -20,7 +20,7 @@ from feitian_sim.pangu import block_messages, messages
 from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.facts import MasterReady, MasterStopped
 from feitian_sim.pangu.master.commit_log import CommitLog
-from feitian_sim.pangu.master.leader_term import NOT_ACTIVE, LeaderTerm, StartBatch
+from feitian_sim.pangu.master.leader_term import NOT_ACTIVE, LeaderTerm
 from feitian_sim.pangu.master.log_records import Record
 from feitian_sim.pangu.master.log_replica import MasterLog
 from feitian_sim.pangu.master.master import Master
@@ -100,7 +100,6 @@ class MasterParts:
     preloaded_chunks: Callable[[], int]
     core_of: Callable[[PanguConfig, MasterState, int, int], Master]
     address_of: Callable[[int], str]
-    start_batch: StartBatch
     election: LeaderElection
     identities: Identities
     on_turn: Callable[[], object]
@@ -233,9 +232,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         config = with_parameters(parts.config, self.process.daemon.running)
         core = parts.core_of(config, state, epoch, self._sim.now)
         log = CommitLog(self._log, self._follows)
-        self.term = LeaderTerm(
-            self._sim, core, log, self.process.endpoint, parts.address_of, parts.start_batch, parts.after_decision
-        )
+        self.term = LeaderTerm(self._sim, core, log, self.process.endpoint, parts.address_of, parts.after_decision)
         self._sim.emit(MasterReady(self.machine.name, self.records.count, self._sim.now - self._elected_ns, epoch))
         self.term.run(core.wake(self._sim.now))
         self.announce()

@@ -29,9 +29,7 @@ class RepairLimitMonitor:
         self._masters = masters
         self._rate_bytes_per_s = config.repair.rate / 8
         self._is_coded = config.code is not None
-        self._is_bundled = config.repair.bundle == "rack-pair" and not self._is_coded
-        # The rate of a bundle includes the dispatch cost.
-        self._dispatch_ns = 0 if self._is_bundled else config.repair.dispatch_cost
+        self._dispatch_ns = config.repair.dispatch_cost
         self._link_limits = {topology.NIC: limits.NICS, topology.RACK: limits.UPLINKS, topology.CORE: limits.CORE}
         if network.topology.has_choice:
             self._link_limits |= dict.fromkeys((topology.RACK, topology.CORE), limits.FABRIC)
@@ -67,7 +65,7 @@ class RepairLimitMonitor:
     def began(self, flow: Flow) -> None:
         """A background transfer has started. It is a repair if its target receives one: such a server joins no move."""
         core = self._masters.core if self._running else None
-        if core is None or not (self._is_bundled or core.context.view.clones_in[flow.machines[-1].index]):
+        if core is None or not core.context.view.clones_in[flow.machines[-1].index]:
             return
         self._account()
         busy_s = self._network.link_busy_s
@@ -93,7 +91,7 @@ class RepairLimitMonitor:
         transfer_s = (self._sim.now - flow.start_ns) / SECOND * flow.size_bytes / carried_bytes
         # The reads that rebuild one piece share the rate limit, and the links into their target.
         reads = max(1.0, self._rate_bytes_per_s / cap) if self._is_coded else 1.0
-        alone_s, slowest = flow.size_bytes / cap, limits.SLOTS if self._is_bundled else limits.RATE
+        alone_s, slowest = flow.size_bytes / cap, limits.RATE
         # A transfer that was delayed although none of its links was busy has waited in the queue of a disk.
         shared_s, busiest = transfer_s / 2, limits.DISKS
         for link, before_s in busy_s.items():
