@@ -32,7 +32,7 @@ from feitian_sim.dayu.plan import PACKAGE, Role, most_at_once
 from feitian_sim.dayu.ports import node_at
 from feitian_sim.dayu.rollback import decide_gate
 from feitian_sim.dayu.turns import Turns
-from feitian_sim.kernel import HOUR, SECOND
+from feitian_sim.kernel import HOUR, SECOND, noop
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.retry import send_until_answered
 from feitian_sim.runtime.server_process import ServerProcess
@@ -278,7 +278,7 @@ class Controller:
 
         def ended(reply: InstallEnded) -> None:
             if has_turn:
-                self._operators.vacate(machine, role, _nothing, is_back=True)
+                self._operators.vacate(machine, role, noop, is_back=True)
             note = NoteInstalled(machine, role, version, reply.error)
             self._log.propose(note, partial(noted, reply.error))
 
@@ -444,7 +444,3 @@ class Controller:
             then(refusal)
 
         self._log.propose(Steer(rollout.number, action, reason, place, asked, order), steered)
-
-
-def _nothing() -> None:
-    """After a step that nobody waits for."""

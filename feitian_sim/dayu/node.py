@@ -9,10 +9,9 @@ What is installed is on the disk. If the machine or the daemon dies before that,
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
 
 from feitian_sim.dayu.config import PackageConfig
 from feitian_sim.dayu.facts import Installed, ProcessStopped
@@ -21,7 +20,7 @@ from feitian_sim.dayu.plan import PACKAGE
 from feitian_sim.dayu.ports import NODE_PORT, NODE_ROLE
 from feitian_sim.hardware import Daemon, Machine
 from feitian_sim.hardware.release import Release
-from feitian_sim.kernel import MILLISECOND, SECOND
+from feitian_sim.kernel import MILLISECOND, SECOND, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.fencing import Fence
@@ -29,7 +28,6 @@ from feitian_sim.runtime.packages.cache import PackageCache
 from feitian_sim.runtime.packages.source import PackageSource
 from feitian_sim.runtime.server_process import ServerProcess
 
-Steps = Generator[Any, Any, Any]
 #: How often a starting process is asked whether it serves.
 _LOOK_NS = 250 * MILLISECOND
 

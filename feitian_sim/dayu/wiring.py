@@ -35,7 +35,7 @@ from feitian_sim.dayu.ports import MASTER_ROLE, NODE_ROLE, OPERATOR_PORT, SOURCE
 from feitian_sim.dayu.roster import DatabaseRoster
 from feitian_sim.hardware import ClusterConfig, Machine
 from feitian_sim.hardware.release import ORIGINAL, Release
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, noop
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.replog import Group
@@ -170,7 +170,7 @@ class DayuCell:
                 self._sim.call_at(order.at, self._order, f"order {number}", tuple(order.versions.items()))
             else:
                 message = SteerRollout(f"order {number}", order.kind)
-                self._sim.call_at(order.at, self.operator.ask_leader, message, _ignore)
+                self._sim.call_at(order.at, self.operator.ask_leader, message, noop)
 
     def _tell_checkers(self) -> None:
         sim, care = self._sim, self._config.care
@@ -190,7 +190,7 @@ class DayuCell:
         """Have machines join the cluster, be emptied, or leave it."""
         self._moves += 1
         names = tuple([machine.name for machine in machines])
-        self.operator.ask_leader(OrderMove(f"move {self._moves}", move, names), _ignore)
+        self.operator.ask_leader(OrderMove(f"move {self._moves}", move, names), noop)
 
     @cached_property
     def operator(self) -> DayuClient:
@@ -199,10 +199,6 @@ class DayuCell:
         owner = self._sim.owner("dayu.operator")
         endpoint = self._context.kuafu.endpoint(owner, machine, OPERATOR_PORT, self._context.identities.operator())
         return DayuClient(endpoint, [one.process.address for one in self.masters])
-
-
-def _ignore(_: object) -> None:
-    """The answer to an order that needs no further step."""
 
 
 def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:

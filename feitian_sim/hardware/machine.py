@@ -17,7 +17,7 @@ from feitian_sim.hardware.disk import Disk
 from feitian_sim.hardware.facts import MachineCrashed, MachineRestarted, MachineSwitchedOff, MachineSwitchedOn
 from feitian_sim.hardware.memory import Memory
 from feitian_sim.hardware.release import ORIGINAL, Release
-from feitian_sim.kernel import Fact, Owner, Simulation
+from feitian_sim.kernel import Fact, Owner, Simulation, noop
 
 if TYPE_CHECKING:
     from feitian_sim.hardware.accounts import MachineAccount
@@ -107,7 +107,7 @@ class Machine:
         self._daemons: list[Daemon] = []
         self._stopped = False
         self._off = False
-        self._on_use: Callable[[], object] = _nothing
+        self._on_use: Callable[[], object] = noop
         # The reasons why it has no power.
         self._unfed: dict[str, None] = {}
         self._changed = changed
@@ -262,7 +262,3 @@ class Machine:
         for daemon in self._daemons:
             if daemon.autostart:
                 daemon.start()
-
-
-def _nothing() -> None:
-    """A callback that does nothing."""

@@ -8,6 +8,7 @@ of the design: one clock; the same scenario and seed give the same digest; decis
 model; every number is in the scenario; what happens is a fact.
 """
 
+from feitian_sim.kernel.callbacks import Steps, noop
 from feitian_sim.kernel.config_types import Bandwidth, Duration, Frequency, Ratio, Size, StrictModel, policy_from, written
 from feitian_sim.kernel.disk_contents import DiskContents
 from feitian_sim.kernel.distributions import Distribution, DurationDistribution, IntervalDistribution, SizeDistribution
@@ -78,6 +79,7 @@ __all__ = [
     "Size",
     "SizeDistribution",
     "Stalled",
+    "Steps",
     "Stream",
     "StrictModel",
     "Timer",
@@ -85,6 +87,7 @@ __all__ = [
     "fact",
     "less_collection",
     "no_collection",
+    "noop",
     "policy_from",
     "record",
     "silent_since_s",

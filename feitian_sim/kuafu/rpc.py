@@ -8,7 +8,7 @@ from functools import partial
 from feitian_sim.hardware import Daemon, DataCenter, Machine
 from feitian_sim.hardware.release import Release
 from feitian_sim.hardware.topology import Station
-from feitian_sim.kernel import Owner, SimulatedError, Simulation, Unfinished
+from feitian_sim.kernel import Owner, SimulatedError, Simulation, Unfinished, noop
 from feitian_sim.kernel.causes import CausalSimulation
 from feitian_sim.kuafu.address import TcpAddress
 from feitian_sim.kuafu.call import CallError, Envelope, ErrorKind, PendingCall, Request, Response
@@ -190,7 +190,7 @@ class Kuafu:
         if not verdict.reason:
             end.proofs[caller.incarnation] = None
         if verdict.cpu_ns:
-            machine.cpu.submit(verdict.cpu_ns, self.wire, _nothing)
+            machine.cpu.submit(verdict.cpu_ns, self.wire, noop)
         return verdict.reason
 
     # Connections
@@ -392,7 +392,3 @@ class Kuafu:
 
 def _name(method: Method) -> str:
     return method.name
-
-
-def _nothing() -> None:
-    """Callback of work that only takes time."""

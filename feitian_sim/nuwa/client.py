@@ -17,7 +17,7 @@ from functools import partial
 from typing import Any
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.nuwa.commands import Change, Create, Delete, Multi, Put
@@ -45,11 +45,6 @@ Notice = Callable[[Fired], object]
 
 #: Pings in a session's time.
 _PINGS = 3
-
-
-def _nothing() -> None:
-    """Default callback for dropped answers."""
-    pass
 
 
 class PendingOperation:
@@ -199,7 +194,7 @@ class NuwaClient:
         self._elision.end(self)
         if not self.is_over and self.session:
             self._endpoint.call(
-                self._addresses[self.server], Close(self.session), self._config.request_deadline, _ignore, _ignore
+                self._addresses[self.server], Close(self.session), self._config.request_deadline, noop, noop
             )
         self._end_session("closed")
 
@@ -261,7 +256,7 @@ class NuwaClient:
         self._note_contact(sent_ns)
         self._arm_expiry()
         self._learn_servers(reply)
-        self._delivery.after(reply.events, partial(self._elision.ping_answered, self), _nothing)
+        self._delivery.after(reply.events, partial(self._elision.ping_answered, self), noop)
 
     def _notice_missing(self) -> None:
         """A notice was lost: another server will report what has changed since."""
@@ -568,7 +563,7 @@ class NuwaClient:
         message: object,
         done: Done,
         failed_: Callable[[CallError], object],
-        dropped: Callable[[], object] = _nothing,
+        dropped: Callable[[], object] = noop,
     ) -> None:
         """Call the server, and hold its answer until the notices that were sent before it have arrived."""
         server, attaches = self.server, self._attaches
@@ -617,7 +612,3 @@ class NuwaClient:
             for watch, progress, _ in self._watches.values()
             if watch.number not in self._unset
         )
-
-
-def _ignore(_: object) -> None:
-    """Callback for a result on which nothing depends."""

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Protocol
 
-from feitian_sim.kernel import Owner
+from feitian_sim.kernel import Owner, noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
 
@@ -70,7 +70,7 @@ class Registration:
     def withdraw(self) -> None:
         """Remove the registration."""
         self._is_wanted = False
-        self._client.delete(self._path, _ignore)
+        self._client.delete(self._path, noop)
 
 
 @dataclass
@@ -164,7 +164,3 @@ class Resolver:
             self._learned(service, addresses)
         for told in list(followed.listeners):
             told(addresses)
-
-
-def _ignore(_: Answer) -> None:
-    """Callback for a result on which nothing depends."""

@@ -12,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.facts import Deposed, Elected
 from feitian_sim.nuwa.messages import Fired
@@ -88,7 +88,7 @@ class Candidate:
         self._depose()
         path, self._path = self._path, ""
         if path:
-            self._client.delete(path, _ignore)
+            self._client.delete(path, noop)
 
     def leave(self) -> None:
         """Resign and stop listening to the session: for a candidate that will not join again."""
@@ -107,7 +107,7 @@ class Candidate:
             self.look()
         elif answer.ok:
             # It has resigned meanwhile: its file would block the other candidates.
-            self._client.delete(answer.value, _ignore)
+            self._client.delete(answer.value, noop)
         elif current:
             self._wants = False
 
@@ -176,7 +176,3 @@ class Candidate:
 def token_of(created_zxid: int, path: str) -> int:
     """The fencing token of a candidate's file. It grows with the slot, and within one slot with the file's number."""
     return (created_zxid << _SEQUENCE_BITS) + int(path.rpartition("-")[2])
-
-
-def _ignore(_: Answer) -> None:
-    """Callback for a result on which nothing depends."""

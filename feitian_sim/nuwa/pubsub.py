@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable
 
+from feitian_sim.kernel import noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.messages import Fired
 from feitian_sim.nuwa.results import Answer
@@ -17,7 +18,7 @@ class Subscription:
 
     def __init__(self, client: NuwaClient, directory: str, heard: Heard) -> None:
         self._heard = heard
-        client.read("stat", directory, _ignore, watch=self._fired, what="below")
+        client.read("stat", directory, noop, watch=self._fired, what="below")
 
     def _fired(self, fired: Fired) -> None:
         self._heard(fired.path, fired.zxid)
@@ -49,7 +50,3 @@ class Publisher:
         if self._waiting:
             self._put()
         done(answer)
-
-
-def _ignore(_: Answer) -> None:
-    """Callback for the answer to the first read: the subscription reports later changes."""

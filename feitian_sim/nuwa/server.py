@@ -14,7 +14,7 @@ from collections.abc import Callable
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, Disk, Machine
-from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.nuwa.commands import Command, EndSession, OpenSession
 from feitian_sim.nuwa.config import NuwaConfig
@@ -99,7 +99,7 @@ class NuwaServer:
         self._waiting: list[tuple[int, IncomingCall]] = []
         self._expiry_timer: Timer | None = None
         #: Called when the leadership changes.
-        self.on_turn: Callable[[], object] = _nothing
+        self.on_turn: Callable[[], object] = noop
         #: Called with a session whose client was sent a notice, or was attached or detached.
         self.on_doubt: Callable[[int], object] = lambda _: None
         self._owner: Owner | None = None
@@ -352,7 +352,7 @@ class NuwaServer:
         for session in self.expiry.overdue(now_ns):
             self._sim.emit(SessionExpired(session, self.expiry.silent_ns(session, now_ns)))
             self.expiry.ended(session)
-            self.log.propose(EndSession(session, True), EndSession(session, True).size_bytes, _ignore, _ignore)
+            self.log.propose(EndSession(session, True), EndSession(session, True).size_bytes, noop, noop)
         self.arm_expiry()
 
     def _confirm(self, session: int, done: Callable[[Answer], object]) -> None:
@@ -577,11 +577,3 @@ class NuwaServer:
             if isinstance(call.message, Open | Attach | Ping) and self.log is not None:
                 servers = self.servers if self.log.replica.members != self._group.members else ()
             call.reply(Reply(answer, attached.events if attached is not None else 0, servers))
-
-
-def _ignore(_: object) -> None:
-    """Callback for a result on which nothing depends."""
-
-
-def _nothing() -> None:
-    """Default callback for a change of the leadership."""

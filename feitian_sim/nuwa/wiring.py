@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from feitian_sim.hardware import Daemon, DataCenter, Machine
-from feitian_sim.kernel import Owner, Unfinished
+from feitian_sim.kernel import Owner, Unfinished, noop
 from feitian_sim.kuafu import Endpoint, Identities, Kuafu
 from feitian_sim.nuwa.agent import Agent
 from feitian_sim.nuwa.client import NuwaClient
@@ -184,7 +184,7 @@ class NuwaCell:
         On bare machines there is no cell yet: the client opens a session as soon as there is one.
         """
         if self.started:
-            client.open(_nothing)
+            client.open(noop)
             return
         client.session = self._session(client.name, client.timeout_ns, client.subject)
         self._old_clients.append(client)
@@ -241,7 +241,3 @@ class NuwaCell:
             first=number if first is None else first,
             timeout_ns=timeout_ns,
         )
-
-
-def _nothing() -> None:
-    """Callback of a session on which nothing waits."""

@@ -2,18 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from functools import partial
-from typing import Any
 
 from feitian_sim.hardware import Daemon
-from feitian_sim.kernel import MILLISECOND
+from feitian_sim.kernel import MILLISECOND, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
 from feitian_sim.operations.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.context import LoadContext
 
-Steps = Generator[Any, Any, None]
 #: How often the operator looks whether a paused process goes on.
 _LOOK_NS = 200 * MILLISECOND
 

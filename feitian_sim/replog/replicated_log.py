@@ -13,7 +13,7 @@ from collections.abc import Callable
 from typing import Any, Protocol
 
 from feitian_sim.hardware import DataCenter, Disk, Machine
-from feitian_sim.kernel import Owner, Simulation, Timer
+from feitian_sim.kernel import Owner, Simulation, Timer, noop
 from feitian_sim.kuafu import Endpoint, Need
 from feitian_sim.paxos import (
     MESSAGES,
@@ -323,7 +323,7 @@ class ReplicatedLog:
             lambda members: replica.is_held_by(members, now_ns),
         )
         if members is not None:
-            self.change_members(members, _ignore, _ignore)
+            self.change_members(members, noop, noop)
         elif waits_for and joining is not None and joining not in replica.members:
             self._carry_out(replica.greet(joining, now_ns))
         return waits_for
@@ -621,7 +621,3 @@ class ReplicatedLog:
                 one.replica.assume_heard(sent_ns)
             if one._owner.alive:
                 one._arm()
-
-
-def _ignore(_: object) -> None:
-    """Callback for a change of members: the next order finds out whether it was made."""

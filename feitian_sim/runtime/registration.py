@@ -11,7 +11,7 @@ from functools import partial
 from typing import Any, Protocol
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Timer
+from feitian_sim.kernel import Timer, noop
 from feitian_sim.kuafu import CallError
 from feitian_sim.runtime.heartbeats import Heartbeats
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -75,7 +75,7 @@ class WorkerRegistration:
         #: Epoch of the leader that knows this incarnation; 0 while none does.
         self.known_to = 0
         #: Called when its heartbeats are elided from now on (True), or explicit again.
-        self.on_elide: Callable[[bool], object] = _nothing
+        self.on_elide: Callable[[bool], object] = noop
         process.daemon.serves = lambda: bool(self.known_to)
         self._owner.on_death(partial(hearts.stop, self))
         hearts.start(self)
@@ -176,7 +176,3 @@ class WorkerRegistration:
         if not self.known_to or self._process.is_paused:
             return False
         return self._leader.hears(self._process.machine, self.finder.address, self.known_to)
-
-
-def _nothing(_: bool) -> None:
-    """Of a server for which it makes no difference."""

@@ -9,9 +9,9 @@ from typing import Any
 from feitian_sim.fuxi.service.partition_assignment import PartitionAssignment
 from feitian_sim.fuxi.service.partition_log import Appended, PartitionLog
 from feitian_sim.fuxi.service.partition_server import PartitionServer
-from feitian_sim.fuxi.service.program import Steps
 from feitian_sim.fuxi.service.service_master import ServiceMaster
 from feitian_sim.fuxi.service.table import NOBODY, Partition
+from feitian_sim.kernel import Steps
 from tests.mutants.mutant import Hit, Mutant, Patch
 
 _SERVICES = "scenarios/check/services.yaml"

@@ -27,7 +27,7 @@ from feitian_sim.authority.wiring import AuthorityCell
 from feitian_sim.faults.attack.config import AttackLoad
 from feitian_sim.faults.attack.facts import AttackAttempt
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import DAY, MILLISECOND
+from feitian_sim.kernel import DAY, MILLISECOND, noop
 from feitian_sim.kuafu import CallError, Need, ServiceCaller
 from feitian_sim.nuwa.commands import Put
 from feitian_sim.nuwa.messages import FreshRead, Read, Write
@@ -149,7 +149,7 @@ class BorderlineCalls:
         above = self._issuer.granted(lender, _EVERYTHING)
         mine = self._passed_on(above, _EVERYTHING)
         order = self._draw.choice((Revoke(serial=mine.serial), Revoke(serial=above.serial), Revoke(subject=lender)))
-        self._sim.call_later(_LEAD_NS, self._operator.call, AUTHORITY, order, self._config.deadline, _ignore, _ignore)
+        self._sim.call_later(_LEAD_NS, self._operator.call, AUTHORITY, order, self._config.deadline, noop, noop)
         return [(0, mine), *((_LEAD_NS + after_ns, mine) for after_ns in _AFTER_ORDER_NS)]
 
     def _flawed(self, request: _Request, flaw: str, lender: str) -> Capability:
@@ -287,7 +287,3 @@ def _requests(context: LoadContext) -> list[list[_Request]]:
         chunks(PullChunk(_NO_CHUNK, 1, 0, 0), ("read", "/.chunks"), is_harmless=True),
         chunks(files.DropReplicas(()), ("call", "/.servers")),
     ]
-
-
-def _ignore(_: object) -> None:
-    """A callback that does nothing."""

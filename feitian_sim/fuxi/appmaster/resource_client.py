@@ -33,7 +33,7 @@ from feitian_sim.fuxi.permissions import BE_HEARD_BY_APPLICATION
 from feitian_sim.fuxi.ports import tubo_at
 from feitian_sim.fuxi.resources import Vector
 from feitian_sim.fuxi.worker_messages import StopWorkers
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, noop
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
@@ -261,9 +261,9 @@ class ResourceClient:
                 self._endpoint.owner.call_later(self._retry_ns, self._send_until_answered, address, message)
 
         if address:
-            self._endpoint.call(address, message, self._call_ns, _nothing, failed)
+            self._endpoint.call(address, message, self._call_ns, noop, failed)
         else:
-            self._finder.call(message, self._call_ns, _nothing, failed)
+            self._finder.call(message, self._call_ns, noop, failed)
 
     # Registering
 
@@ -408,7 +408,3 @@ class ResourceClient:
             events.granted(one.unit, one.machine, one.count)
         for one in message.asked:
             events.asked_back(one.unit, one.machine, one.count)
-
-
-def _nothing(_: object) -> None:
-    """The handler of an answer that needs no reaction."""

@@ -17,9 +17,6 @@ class NoSuchInput(SimulatedError):
     """A job names a file that Pangu does not have."""
 
 
-Steps = Generator[Any, Any, Any]
-
-
 def splits_of(plan: JobPlan, client: PanguClient | None) -> Generator[Any, Any, list[list[Split]]]:
     """The splits of each task of a job. Raises :class:`NoSuchInput`, and the errors of Pangu."""
     splits: list[list[Split]] = []

@@ -21,7 +21,7 @@ from feitian_sim.fuxi.loads.trace_inputs import Inputs, inputs_of
 from feitian_sim.fuxi.loads.trace_plans import MachineSize, TraceArrival, arrivals_of
 from feitian_sim.fuxi.messages import Status, Submitted
 from feitian_sim.fuxi.wiring import FuxiCell
-from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Simulation, Unfinished
+from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Simulation, Unfinished, noop
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
 from feitian_sim.workloads.context import LoadContext
@@ -306,7 +306,7 @@ class FuxiTrace:
             self._sim.final_probes.append(lambda: self._sim.emit(LoadComplete(self.name)))
 
     def _arrive(self, arrival: TraceArrival, arrivals: Iterator[TraceArrival]) -> None:
-        self._submissions.submit(arrival.plan, self.config.group, _nothing)
+        self._submissions.submit(arrival.plan, self.config.group, noop)
         self._next(arrivals)
 
     def check(self) -> list[str]:
@@ -324,7 +324,3 @@ def tell_account(sim: Simulation, load: str, account: TraceAccount) -> None:
         sim.emit(TraceDropped(load, why, rows))
     for what, rows in sorted(account.noted.items()):
         sim.emit(TraceNoted(load, what, rows))
-
-
-def _nothing(ok: bool) -> None:
-    """The submissions count the results."""

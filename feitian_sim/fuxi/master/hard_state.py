@@ -16,6 +16,7 @@ from typing import Any
 
 from feitian_sim.fuxi.master.hard_records import AppRecord, DisabledRecord, EndRecord, HardRecord, Recovered
 from feitian_sim.fuxi.ports import SNAPSHOTS
+from feitian_sim.kernel import noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.commands import Create, Delete
 from feitian_sim.nuwa.results import Answer
@@ -87,7 +88,7 @@ class Writer:
                     if answer.ok:
                         self._shelf.drop(record.app)
                         # It is no longer needed. If this fails, the next FuxiMaster deletes it.
-                        self._client.delete(SNAPSHOTS + record.app, _nothing)
+                        self._client.delete(SNAPSHOTS + record.app, noop)
 
                 self._client.multi(changes, gone)
             case DisabledRecord():
@@ -190,12 +191,8 @@ class StateRecovery:
             ended = {name: None for name, _, _ in self._ended}
             for name in answer.value:
                 if name in ended:
-                    self._client.delete(SNAPSHOTS + name, _nothing)
+                    self._client.delete(SNAPSHOTS + name, noop)
 
 
 def _number(record: AppRecord) -> int:
     return record.number
-
-
-def _nothing(_: Answer) -> None:
-    """The snapshot is gone, or never was, or the next FuxiMaster deletes it."""

@@ -9,8 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from feitian_sim.fuxi.service.partition_context import FOLDER, folder_of
-from feitian_sim.fuxi.service.program import Steps
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 

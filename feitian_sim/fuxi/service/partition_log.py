@@ -21,13 +21,12 @@ from typing import Any
 
 import msgpack
 
-from feitian_sim.kernel import MILLISECOND, Owner, SimulatedError, Simulation
+from feitian_sim.kernel import MILLISECOND, Owner, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 
-Steps = Generator[Any, Any, Any]
 #: ``done(error)``: an append has ended; None: it is acknowledged.
 Appended = Callable[[PanguError | None], object]
 

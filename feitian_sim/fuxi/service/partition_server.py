@@ -31,7 +31,7 @@ from feitian_sim.fuxi.service.messages import (
     Row,
 )
 from feitian_sim.fuxi.service.partition_context import WorkerPartition
-from feitian_sim.fuxi.service.program import PartitionProgram, Steps, WorkerProgram
+from feitian_sim.fuxi.service.program import PartitionProgram, WorkerProgram
 from feitian_sim.fuxi.service.served_partitions import (
     LOADING,
     SERVING,
@@ -41,8 +41,8 @@ from feitian_sim.fuxi.service.served_partitions import (
 )
 from feitian_sim.fuxi.service.shared import ServiceCell
 from feitian_sim.fuxi.worker.work import Done, WorkContext
-from feitian_sim.kernel import SECOND, Owner, Timer
-from feitian_sim.kuafu import CallError, IncomingCall
+from feitian_sim.kernel import SECOND, Owner, Steps, Timer, noop
+from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError
 
 
@@ -168,7 +168,7 @@ class PartitionServer:
             span_ns = 0
         message = Renew(self._app, self._worker, self._machine, self.partitions.report(), span_ns, loads)
         answered = partial(self._renewed, sent_ns)
-        self._endpoint.call(self._master, message, self._plan.call_ns, partial(self.owner.run, answered), _ignore)
+        self._endpoint.call(self._master, message, self._plan.call_ns, partial(self.owner.run, answered), noop)
 
     def _renewed(self, sent_ns: int, reply: Renewed) -> None:
         lapsed = not self._in_lease()
@@ -388,7 +388,3 @@ class PartitionServer:
         held = self.partitions.get(message.partition)
         serves = held is not None and held.state == SERVING and held.row.token == message.token
         call.reply(Middle(held.loaded.middle() if serves and held is not None and held.loaded is not None else b""))
-
-
-def _ignore(_: CallError) -> None:
-    """If the master does not answer, the next renewal asks again."""

@@ -16,8 +16,8 @@ import msgpack
 from feitian_sim.fuxi.service.facts import KeysRead, KeyWritten
 from feitian_sim.fuxi.service.messages import Answered, Request
 from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
-from feitian_sim.fuxi.service.program import PartitionContext, Steps
-from feitian_sim.kernel import MILLISECOND, DurationDistribution, Stream
+from feitian_sim.fuxi.service.program import PartitionContext
+from feitian_sim.kernel import MILLISECOND, DurationDistribution, Steps, Stream
 from feitian_sim.pangu.client.retry import PanguError
 
 #: The number of last keys that are remembered. Their median is the place for a split.

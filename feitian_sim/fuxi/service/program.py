@@ -13,10 +13,8 @@ from typing import Any, Protocol, runtime_checkable
 from feitian_sim.fuxi.service.messages import Answered, Request
 from feitian_sim.fuxi.worker.work import WorkContext
 from feitian_sim.hardware import Machine, TrafficClass
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
-
-Steps = Generator[Any, Any, Any]
 
 
 class PartitionContext(Protocol):

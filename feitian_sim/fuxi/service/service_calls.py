@@ -12,6 +12,7 @@ from feitian_sim.fuxi.service.messages import AskMiddle, Hold, Holds, Middle
 from feitian_sim.fuxi.service.table import Partition
 from feitian_sim.fuxi.service.worker_pool import HoldOrder
 from feitian_sim.fuxi.worker_messages import Assign
+from feitian_sim.kernel import noop
 from feitian_sim.kuafu import CallError
 
 
@@ -38,8 +39,4 @@ class ServiceCalls(MachineCalls):
         """Ask the owner of a partition where it can be split. Without an answer, it is asked again when it is still
         hot."""
         message = AskMiddle(self._app, row.worker, row.number, row.token)
-        self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, heard, _ignore)
-
-
-def _ignore(_: CallError) -> None:
-    """The answer does not matter."""
+        self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, heard, noop)

@@ -13,6 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 from feitian_sim.hardware import Disk, DiskFull, Machine
+from feitian_sim.kernel import noop
 from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.chunkserver.replica_reads import Stored
 from feitian_sim.pangu.chunkserver.replica_store import Replica, ReplicaStore
@@ -33,17 +34,17 @@ class LocalReplicas:
         self._damaged: dict[int, None] = {}
         #: Called after each change that the master may miss when a message is lost, so that a report must follow.
         #: Changes that the master ordered, and those that are repeated until it answers, are not among them.
-        self.on_change: Callable[[], object] = _nothing
+        self.on_change: Callable[[], object] = noop
         #: Called with a disk and the chunks that were on it, when it has failed.
-        self.on_disk_lost: Callable[[Disk, Ints], object] = _nothing
+        self.on_disk_lost: Callable[[Disk, Ints], object] = noop
         #: Called with the chunks whose replicas are about to be removed; for observers.
-        self.on_drop: Callable[[Ints], object] = _nothing
+        self.on_drop: Callable[[Ints], object] = noop
         #: Called with a chunk whose replica was just stored as a whole; for observers.
-        self.on_copy: Callable[[int], object] = _nothing
+        self.on_copy: Callable[[int], object] = noop
         #: Called with the chunks whose replicas were on a disk that has failed, before the process learns; for observers.
-        self.on_loss: Callable[[Ints], object] = _nothing
+        self.on_loss: Callable[[Ints], object] = noop
         #: Called with a chunk whose replica was damaged, before any server has noticed; for the scrubber.
-        self.on_damage: Callable[[int], object] = _nothing
+        self.on_damage: Callable[[int], object] = noop
         #: Whether a chunk-server process serves these replicas now.
         self.served = False
         for disk in machine.disks:
@@ -56,7 +57,7 @@ class LocalReplicas:
 
     def forget_process(self) -> None:
         """The process that served these replicas is dead: no callbacks until the next one has booted."""
-        self.on_change = self.on_disk_lost = self.on_damage = _nothing
+        self.on_change = self.on_disk_lost = self.on_damage = noop
         self.serve(False)
 
     # Reading
@@ -346,7 +347,7 @@ class ContentsOfDisk:
         """
         chunk, extents = self._at(uniform)
         if not extents:
-            return None, _nothing
+            return None, noop
         stale = unwritten(extents, int(depth * len(extents)), len(extents))
         self._alter(chunk, stale)
 
@@ -373,7 +374,3 @@ class ContentsOfDisk:
     def lost(self) -> int:
         """The disk has failed, or was emptied, with all that it held."""
         return self._keeper.disk_lost(self._disk)
-
-
-def _nothing(*_: object) -> None:
-    """A callback that does nothing."""

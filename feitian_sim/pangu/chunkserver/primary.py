@@ -16,7 +16,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from feitian_sim.kernel import Timer
+from feitian_sim.kernel import Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import (
     Abort,
@@ -226,7 +226,7 @@ class Primary:
         self._forget(session)
         self._writes.abort(chunk)
         for address in session.request.secondaries:
-            self._endpoint.call(address, Abort(chunk), self._call_ns, _ignore, _ignore)
+            self._endpoint.call(address, Abort(chunk), self._call_ns, noop, noop)
         self._next(chunk)
         return refusal
 
@@ -243,7 +243,3 @@ class Primary:
             if not queue:
                 del self._queues[chunk]
             self._begin(call)
-
-
-def _ignore(_: object) -> None:
-    """A callback for calls whose result does not matter."""

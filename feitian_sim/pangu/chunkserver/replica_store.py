@@ -15,6 +15,7 @@ from functools import lru_cache
 import numpy as np
 import numpy.typing as npt
 
+from feitian_sim.kernel import noop
 from feitian_sim.pangu.blocks import BlockTable
 from feitian_sim.pangu.columns import Column, compact, narrowest, picked, written
 from feitian_sim.pangu.content import Extent, checksum, dataset_extents, extended_checksum, rotten, total_bytes
@@ -97,7 +98,7 @@ class ReplicaStore:
         #: or lost with their disk.
         self.changes: list[int] = []
         #: Called at each change of the replicas, or of what is known about them; for observers, which look later.
-        self.on_change: Callable[[], object] = _nothing
+        self.on_change: Callable[[], object] = noop
 
     def __len__(self) -> int:
         self._merge()
@@ -323,7 +324,3 @@ def _by_rule(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
     """A replica with the content of the dataset's rule."""
     extents = dataset_extents(chunk, length_bytes)
     return Replica(version, disk, extents, checksum(extents))
-
-
-def _nothing() -> None:
-    """A callback that does nothing."""

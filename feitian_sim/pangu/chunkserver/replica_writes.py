@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from typing import Protocol
 
 from feitian_sim.hardware import Disk
-from feitian_sim.kernel import SimulatedError, Timer
+from feitian_sim.kernel import SimulatedError, Timer, noop
 from feitian_sim.kuafu import Endpoint, IncomingCall
 from feitian_sim.pangu.chunk_messages import Abort, Applied, Apply, Reserve, Reserved
 from feitian_sim.pangu.content import Extent
@@ -139,7 +139,7 @@ class ReplicaWrites:
     def dropped(self, chunk: int) -> None:
         """The replica is removed: end a write in progress, which must not create a new one."""
         self.abort(chunk)
-        room, done = self._syncing.pop(chunk, (None, _nothing))
+        room, done = self._syncing.pop(chunk, (None, noop))
         if room is not None:
             room.disk.release(room.length_bytes)
             done(None)
@@ -173,7 +173,3 @@ class ReplicaWrites:
     def _serve_abort(self, call: IncomingCall) -> None:
         self.abort(call.message.chunk)
         call.reply(Applied(0))
-
-
-def _nothing(_: object) -> None:
-    """A callback that does nothing."""

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.block_messages import (
@@ -41,7 +41,6 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum
 from feitian_sim.pangu.suspects import SuspectList
 
-Steps = Generator[Any, Any, Any]
 #: The servers that have failed, none if the version has changed; None when all have done what was asked.
 Failures = tuple[int, ...] | None
 #: The most that one request reads or writes.

@@ -19,7 +19,7 @@ from collections.abc import Callable, Generator, Sequence
 from typing import Any
 
 from feitian_sim.hardware import DataCenter, TrafficClass
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.pangu.block_messages import CreateBlocks, OpenBlocks
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
@@ -57,8 +57,6 @@ from feitian_sim.pangu.messages import (
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BlocksOpened, RecordsRead, content_of
 from feitian_sim.runtime.leader_finder import LeaderFinder
-
-Steps = Generator[Any, Any, Any]
 
 
 class PanguClient:

@@ -15,12 +15,12 @@ A writer whose log was taken over gets an error with the code ``fenced``, and on
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.kernel import SECOND, Owner, Simulation, Timer
+from feitian_sim.kernel import SECOND, Owner, Simulation, Steps, Timer, noop
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.pangu.chunk_messages import AppendLog, AppendRefused, LogAppended
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
@@ -36,7 +36,6 @@ from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, LogRecor
 if TYPE_CHECKING:
     from simpy import Event
 
-Steps = Generator[Any, Any, Any]
 #: ``ended(offset_bytes, error)``: an append has ended; without an error it is acknowledged, at this offset in the file.
 Ended = Callable[[int, PanguError | None], object]
 _NEVER = 1 << 62
@@ -100,7 +99,7 @@ class LogWriter:
         # The chunk, the addresses of its replicas, and what to call when one of them does not answer.
         self._chunk = ChunkCreated(-1, 0, (), 0)
         self._addresses: dict[str, int] = {}
-        self._on_error: Callable[[CallError], object] = _ignore
+        self._on_error: Callable[[CallError], object] = noop
         # Bytes of the chunk that each replica has on its disk; that were sent; and that are acknowledged.
         self._held: dict[int, int] = {}
         self._sent_bytes = self._acknowledged_bytes = 0
@@ -389,7 +388,3 @@ def _trigger(event: Event, offset_bytes: int, error: PanguError | None) -> None:
         # The process may be dead.
         event.defused = True
         event.fail(error)
-
-
-def _ignore(_: object) -> None:
-    """A callback for a writer without a chunk."""

@@ -6,7 +6,7 @@ from collections.abc import Generator
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, noop
 from feitian_sim.kuafu import CallFailed
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client.retry import PanguRefused, RetryPolicy
@@ -54,8 +54,4 @@ class MasterCalls:
 
     def tell(self, message: object) -> None:
         """Send a message whose answer the client does not wait for."""
-        self._finder.call(message, self._call_ns, _ignore, _ignore)
-
-
-def _ignore(_: object) -> None:
-    """A callback for calls whose result does not matter."""
+        self._finder.call(message, self._call_ns, noop, noop)

@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from typing import Any, Self
 
-from feitian_sim.kernel import SimulatedError, Simulation, Stream
+from feitian_sim.kernel import SimulatedError, Simulation, Steps, Stream
 from feitian_sim.pangu.facts import ClientPaused
-
-Steps = Generator[Any, Any, None]
 
 
 class PanguError(SimulatedError):

@@ -15,7 +15,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.pangu.chunk_messages import WriteCommitted
 from feitian_sim.pangu.client.acknowledged_writes import AcknowledgedWrites
 from feitian_sim.pangu.client.chunk_writer import Pushed, WritePath
@@ -27,7 +27,6 @@ from feitian_sim.pangu.messages import AddChunk, BeginFile, CreateFile, Leased, 
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import BytesAcknowledged, BytesSent, content_of
 
-Steps = Generator[Any, Any, None]
 Extents = tuple[Extent, ...]
 
 

@@ -9,12 +9,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation
+from feitian_sim.kernel import LoadComplete, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.loads.block_history_config import BlockHistoryLoad
 from feitian_sim.pangu.loads.context import pangu_clients
-from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
 
 

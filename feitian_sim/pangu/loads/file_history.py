@@ -12,10 +12,9 @@ from __future__ import annotations
 
 from typing import Any
 
-from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation
+from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.loads.config import FileHistoryLoad
 from feitian_sim.pangu.loads.context import pangu_clients
-from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 

@@ -11,10 +11,9 @@ client machines in turn.
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from typing import Any, get_args
 
-from feitian_sim.kernel import SECOND, LoadComplete, SimulatedError, Simulation
+from feitian_sim.kernel import SECOND, LoadComplete, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.loads.config import AppendLoad, ReadLoad, WriteLoad
 from feitian_sim.pangu.loads.context import files, own_files
 from feitian_sim.pangu.loads.files import Files, OwnFiles
@@ -26,7 +25,6 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import OperationDropped
 from feitian_sim.workloads.popularity import Chooser
 
-Steps = Generator[Any, Any, None]
 #: Pause of a client whose operation failed without taking time. Without it, refusals would stop the clock.
 _BREATH_NS = SECOND
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator, Sequence
-from typing import Any, Protocol
+from collections.abc import Sequence
+from typing import Protocol
 
 from feitian_sim.hardware import Machine, TrafficClass
-
-Steps = Generator[Any, Any, Any]
+from feitian_sim.kernel import Steps
 
 
 class FileClient(Protocol):

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
+from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
+from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
 _BLOCK_BYTES = 4096
 #: More than any cluster holds.

@@ -10,13 +10,12 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation
+from feitian_sim.kernel import MILLISECOND, SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
 from feitian_sim.pangu.client.retry import PanguRefused
 from feitian_sim.pangu.loads.config import LogHistoryLoad
 from feitian_sim.pangu.loads.context import pangu_clients
-from feitian_sim.pangu.loads.interface import Steps
 from feitian_sim.workloads.context import LoadContext
 
 _PAUSE_NS = 20 * MILLISECOND

@@ -6,11 +6,10 @@ when it begins, so that a slow system changes no later draw of an open load.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from itertools import accumulate
-from typing import Any
 
-from feitian_sim.kernel import SECOND, SimulatedError, Simulation, SizeDistribution, Stream
+from feitian_sim.kernel import SECOND, SimulatedError, Simulation, SizeDistribution, Steps, Stream
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.pangu.loads.mix_files import read_mix
@@ -20,7 +19,6 @@ from feitian_sim.workloads.facts import MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.traces import TraceAccount
 
-Steps = Generator[Any, Any, Any]
 #: Bytes of each write by which a random access file gets its first content.
 _FILL_BYTES = 1 << 20
 _OPS = ("append", "read", "write", "flush")

@@ -3,14 +3,14 @@ it from the source."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import heappop, heappush
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from feitian_sim.hardware import DataCenter
 from feitian_sim.hardware.disk import Deposit
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu import CallFailed, Endpoint
 from feitian_sim.runtime.packages.messages import PieceAt, SeekPiece, SendPiece
 from feitian_sim.runtime.packages.package_store import PackageStore
@@ -21,7 +21,6 @@ from feitian_sim.runtime.packages.source import PackageMissing, PackageSource, S
 if TYPE_CHECKING:
     from simpy import Event
 
-Steps = Generator[Any, Any, Any]
 #: Trackers that are asked before the missing pieces are fetched from the source.
 _TRACKERS = 2
 

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
-from typing import Any
 
-from feitian_sim.kernel import SECOND, ScenarioError, Simulation
+from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, ServiceCaller
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
@@ -21,8 +20,6 @@ from feitian_sim.services.ots.wiring import OtsCell
 from feitian_sim.services.rds.client import DatabaseClient
 from feitian_sim.services.rds.config import RecordsDataset, origin_of
 from feitian_sim.services.rds.wiring import RdsCell
-
-Steps = Generator[Any, Any, Any]
 
 _RETRY_NS = SECOND
 #: Objects that are written at once.

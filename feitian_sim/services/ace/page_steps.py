@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Generator
-from typing import Any, Protocol
+from typing import Protocol
 
+from feitian_sim.kernel import Steps
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.ace.messages import Visit
@@ -27,8 +27,6 @@ from feitian_sim.services.rds.client import DatabaseClient, OpenTransaction
 from feitian_sim.services.rds.datasets import RECORDS
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Update
 from feitian_sim.services.rds.statements import Statement as SqlStatement
-
-Steps = Generator[Any, Any, Any]
 
 #: Rows that an instance keeps in its memory; the oldest goes first.
 _KEPT_ROWS = 10_000

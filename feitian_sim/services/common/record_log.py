@@ -16,11 +16,10 @@ from typing import Any, TypeVar
 import msgpack
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog
-from feitian_sim.kernel import SECOND, Owner, Simulation
+from feitian_sim.kernel import SECOND, Owner, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
 
-Steps = Generator[Any, Any, Any]
 R = TypeVar("R")
 #: A record that replaces another one, or (kind, id) of one that is removed.
 Change = Any | tuple[type[Any], str]

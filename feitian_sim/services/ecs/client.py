@@ -11,7 +11,7 @@ from collections.abc import Generator, Sequence
 from functools import partial
 from typing import Any, Literal
 
-from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
@@ -30,7 +30,6 @@ from feitian_sim.services.ecs.facts import (
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
-Steps = Generator[Any, Any, Any]
 #: A live migration takes as long as the memory needs.
 _MOVE_NS = 1800 * SECOND
 _RETRY_NS = SECOND // 4

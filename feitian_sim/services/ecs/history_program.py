@@ -6,17 +6,15 @@ the other, and computes in between. Every value is written once, so a read tells
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from typing import Any
 
-from feitian_sim.kernel import MILLISECOND, SimulatedError, Stream
+from feitian_sim.kernel import MILLISECOND, SimulatedError, Steps, Stream
 from feitian_sim.pangu.trace_facts import values_of
 from feitian_sim.services.ecs import facts
 from feitian_sim.services.ecs.host.guest import Guest
 from feitian_sim.services.ecs.host.layered_disk import LayeredDisk
 from feitian_sim.services.ecs.programs import IdleProgram
 
-Steps = Generator[Any, Any, Any]
 #: Runs of blocks that it uses: (first, count). With chunks of 1 MiB the second run is in two files of Pangu.
 _RUNS = ((0, 3), (255, 2))
 #: Interval at which it looks for new disks.

@@ -10,11 +10,9 @@ from collections.abc import Callable, Generator, Sequence
 from typing import Any, Protocol
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.nuwa.client import NuwaClient
-
-Steps = Generator[Any, Any, Any]
 
 
 class BlockDevice(Protocol):

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from feitian_sim.fuxi.resources import MILLICORES
-from feitian_sim.kernel import SECOND, SimulatedError
+from feitian_sim.kernel import SECOND, SimulatedError, Steps
 from feitian_sim.services.ecs.facts import DiskCompared
 from feitian_sim.services.ecs.host.guest import Guest
-
-Steps = Generator[Any, Any, Any]
 
 
 class IdleProgram:

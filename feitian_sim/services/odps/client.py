@@ -12,7 +12,7 @@ from typing import Any
 
 import pyarrow as pa
 
-from feitian_sim.kernel import SECOND, Simulation, record
+from feitian_sim.kernel import SECOND, Simulation, Steps, record
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
@@ -26,7 +26,6 @@ from feitian_sim.services.odps.records import Partition, Query, Table
 from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql.types import arrow_type
 
-Steps = Generator[Any, Any, Any]
 _RETRY_NS = SECOND // 4
 #: How long one question for the end of a query waits for an answer.
 _WATCH_NS = 300 * SECOND

@@ -18,7 +18,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import SECOND, Owner, Simulation
+from feitian_sim.kernel import SECOND, Owner, Simulation, Steps, noop
 from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss import messages as m
@@ -37,7 +37,6 @@ from feitian_sim.services.oss.errors import (
 from feitian_sim.services.oss.facts import Operation
 from feitian_sim.services.oss.object_rows import Versioning
 
-Steps = Generator[Any, Any, Any]
 #: Gets the answer to a request, or an :class:`OssError`.
 Done = Callable[[Any], object]
 
@@ -193,7 +192,7 @@ class ObjectClient:
             return info
         except OssError:
             # What is left of it, the service aborts in the end.
-            self.request(m.AbortUpload(bucket, key, upload), _ignore)
+            self.request(m.AbortUpload(bucket, key, upload), noop)
             raise
 
     def _in_parallel(self, messages: Sequence[object]) -> Generator[Any, Any, list[Any]]:
@@ -355,7 +354,3 @@ class ObjectClient:
             "list-uploads", bucket, self.ask(m.ListUploads(bucket, prefix))
         )
         return listed.uploads
-
-
-def _ignore(_: object) -> None:
-    """A callback for a request whose answer does not matter."""

@@ -11,7 +11,7 @@ from collections.abc import Generator, Sequence
 from contextlib import suppress
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRefused
 from feitian_sim.pangu.content import Extent, total_bytes
@@ -26,8 +26,6 @@ from feitian_sim.services.oss.notes import NOBODY, Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, row_of
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.uploads import Uploads
-
-Steps = Generator[Any, Any, Any]
 
 #: A piece of an object with the key of its row and what it says.
 Living = tuple[RowKey, Piece, Content]

@@ -13,7 +13,7 @@ from collections.abc import Callable, Generator, Sequence
 from dataclasses import replace
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation, record
+from feitian_sim.kernel import SimulatedError, Simulation, Steps, record
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.log_writer import LogWriter
@@ -25,8 +25,6 @@ from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.oss.space import Space
-
-Steps = Generator[Any, Any, Any]
 
 
 class SharedFile:

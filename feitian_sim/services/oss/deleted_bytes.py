@@ -11,15 +11,13 @@ from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.oss.index import FILES, Index
 from feitian_sim.services.oss.notes import NOBODY, Notes
 from feitian_sim.services.oss.object_rows import Piece
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
-
-Steps = Generator[Any, Any, Any]
 
 
 class Count:

@@ -21,7 +21,7 @@ from dataclasses import replace
 from types import MappingProxyType
 from typing import Any, cast
 
-from feitian_sim.kernel import MINUTE, Simulation, record
+from feitian_sim.kernel import MINUTE, Simulation, Steps, record
 from feitian_sim.services.oss.errors import NO_SUCH_BUCKET, OPERATION_ABORTED, OssError
 from feitian_sim.services.oss.names import RowKey, behind, check_bucket_name, check_object_name, path_of, row_key
 from feitian_sim.services.oss.object_rows import STAMP, ObjectRow, Versioning, change_of, row_of
@@ -31,8 +31,6 @@ from feitian_sim.services.ots.keys import KeyType
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import REFUSED_BEFORE, RowWrite
 from feitian_sim.services.ots.rows import Row
-
-Steps = Generator[Any, Any, Any]
 
 BUCKETS, OBJECTS, UPLOADS = "oss_buckets", "oss_objects", "oss_uploads"
 FILES, UNFINISHED = "oss_files", "oss_unfinished"

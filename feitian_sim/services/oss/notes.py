@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterable, Sequence
 from typing import Any
 
-from feitian_sim.kernel import Owner, SimulatedError, Simulation
+from feitian_sim.kernel import Owner, SimulatedError, Simulation, Steps
 from feitian_sim.services.oss.config import SpaceConfig
 from feitian_sim.services.oss.index import UNFINISHED, Index
 from feitian_sim.services.oss.names import RowKey
@@ -17,8 +17,6 @@ from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.schema import MOST_ROWS_WRITTEN
-
-Steps = Generator[Any, Any, Any]
 
 #: The key in notes that are about no single object.
 NOBODY: RowKey = (b"", b"")

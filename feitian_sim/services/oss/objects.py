@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.pangu.client.retry import PanguRefused
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_read, check_to_write
@@ -36,8 +36,6 @@ from feitian_sim.services.oss.notes import Notes
 from feitian_sim.services.oss.object_rows import CURRENT, NULL, ObjectRow, Piece, Version, row_of, version_in
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.rows import Row
-
-Steps = Generator[Any, Any, Any]
 
 MOST_LISTED = 1000
 MOST_DELETED = 1000

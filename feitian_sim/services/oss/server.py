@@ -6,11 +6,11 @@ there may be any number of them.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from typing import Any, Protocol
 
 from feitian_sim.hardware import Machine, TrafficClass
-from feitian_sim.kernel import SECOND, SimulatedError, Simulation
+from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import Endpoint, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.server_process import ServerProcess
@@ -32,8 +32,6 @@ from feitian_sim.services.ots.client import TableClient
 
 ROLE = "oss.server"
 PORT = 7500
-
-Steps = Generator[Any, Any, Any]
 
 
 class Stores(Protocol):

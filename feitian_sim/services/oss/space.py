@@ -10,7 +10,7 @@ from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRefused
 from feitian_sim.services.oss.config import SpaceConfig
@@ -21,8 +21,6 @@ from feitian_sim.services.oss.names import RowKey
 from feitian_sim.services.oss.notes import NOBODY, Notes
 from feitian_sim.services.oss.object_rows import ObjectRow, Piece, Version, given_up
 from feitian_sim.services.oss.space_use import SpaceUse
-
-Steps = Generator[Any, Any, Any]
 
 
 class Space:

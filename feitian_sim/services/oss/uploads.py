@@ -12,7 +12,7 @@ from collections.abc import Generator, Mapping, Sequence
 from itertools import pairwise
 from typing import Any
 
-from feitian_sim.kernel import Simulation, record
+from feitian_sim.kernel import Simulation, Steps, record
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.conditions import check_to_write
 from feitian_sim.services.oss.config import OssConfig
@@ -38,8 +38,6 @@ from feitian_sim.services.oss.space import Space
 from feitian_sim.services.ots.errors import OtsError
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.rows import Row
-
-Steps = Generator[Any, Any, Any]
 
 _INITIATED, _STATE, _SINCE, _CHANGED = "initiated", "state", "since", "changed"
 _PART = "part_"

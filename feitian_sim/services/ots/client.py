@@ -16,7 +16,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.ots.catalogue import (
     CATALOGUE,
@@ -36,8 +36,6 @@ from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import DONE_BEFORE, PartitionedService, RowRequests, RowWrite
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.schema import MOST_ROWS_WRITTEN, MOST_TABLES, TableSchema
-
-Steps = Generator[Any, Any, Any]
 
 #: No column has this name: rows are read without their cells.
 _NO_COLUMNS = ("",)

@@ -7,15 +7,13 @@ and ``replica_preserve_commit_order``. So readers never see the later one of two
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Generator, Iterable
+from collections.abc import Callable, Iterable
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.engine.storage import Storage
-
-Steps = Generator[Any, Any, None]
 
 
 class Applier:

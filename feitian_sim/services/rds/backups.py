@@ -15,7 +15,7 @@ from typing import Any, NamedTuple
 
 import msgpack
 
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.services.ecs.program import RunningInstance
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.content import Content, content_of
@@ -26,8 +26,6 @@ from feitian_sim.services.rds.engine.redo import Redo, records_from, records_ima
 from feitian_sim.services.rds.errors import INVALID_RESTORE_TIME, RdsError
 from feitian_sim.services.rds.facts import BackedUp, Restored
 from feitian_sim.services.rds.member import Member
-
-Steps = Generator[Any, Any, None]
 
 #: Pages in one object. Source: own assumption: 1 MiB, which OSS keeps among its small objects.
 _PART_PAGES = 256

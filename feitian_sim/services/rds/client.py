@@ -20,7 +20,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import SECOND, Simulation
+from feitian_sim.kernel import SECOND, Simulation, Steps
 from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_finder import LeaderFinder
@@ -30,8 +30,6 @@ from feitian_sim.services.rds.engine.pages import Key, Row
 from feitian_sim.services.rds.errors import ACCESS_DENIED, READ_ONLY, RETRIABLE, SERVER_LOST, UNKNOWN_FATE, RdsError
 from feitian_sim.services.rds.facts import TransactionEnded, TryFailed
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
-
-Steps = Generator[Any, Any, Any]
 
 _LONGEST_PAUSE_NS = SECOND
 

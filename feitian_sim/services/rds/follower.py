@@ -12,7 +12,7 @@ from collections import deque
 from collections.abc import Generator, Sequence
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.kernel import SimulatedError
+from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import CallFailed, IncomingCall
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.fencing import Fence
@@ -25,7 +25,6 @@ from feitian_sim.services.rds.facts import Copied, Following, ReplicaApplied, Re
 if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
 
-Steps = Generator[Any, Any, Any]
 
 #: Pages that are copied at once.
 _COPIED_PAGES = 256

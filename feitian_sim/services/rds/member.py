@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, Protocol
 
-from feitian_sim.kernel import SimulatedError
+from feitian_sim.kernel import SimulatedError, Steps
 from feitian_sim.kuafu import IncomingCall
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 from feitian_sim.services.ecs.program import RunningInstance
@@ -39,8 +39,6 @@ from feitian_sim.services.rds.lease import PrimaryLease
 from feitian_sim.services.rds.permissions import NEEDS
 from feitian_sim.services.rds.primary import Primary
 from feitian_sim.services.rds.statements import Select, SelectRange
-
-Steps = Generator[Any, Any, Any]
 
 PORT = 3306
 

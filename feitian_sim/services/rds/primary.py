@@ -7,11 +7,10 @@ may become primary.
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
-from feitian_sim.kernel import SECOND
+from feitian_sim.kernel import SECOND, Steps
 from feitian_sim.kuafu import CallError, IncomingCall
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds import messages as m
@@ -26,7 +25,6 @@ from feitian_sim.services.rds.statements import Select
 if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
 
-Steps = Generator[Any, Any, Any]
 
 #: Most redo in one message.
 _SENT_BYTES = 1 << 20

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, noop
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.facts import Operation
@@ -79,7 +79,7 @@ class NuwaClients:
     def _again(self, number: int) -> None:
         """A session is over: open another."""
         client = self._clients[number] = self._client(number)
-        client.open(_nothing)
+        client.open(noop)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
@@ -140,7 +140,3 @@ def _bounds(config: NuwaLoad) -> tuple[tuple[str, ...], tuple[float, ...]]:
 
 def _read(ended: Ended, answer: Answer) -> None:
     ended(answer.ok)
-
-
-def _nothing() -> None:
-    """The session is open; the load driver begins the operations."""

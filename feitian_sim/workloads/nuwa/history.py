@@ -11,7 +11,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, noop
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -62,13 +62,13 @@ class NuwaHistory:
 
     def _again(self, number: int) -> None:
         client = self._clients[number] = self._client(number)
-        client.open(_nothing)
+        client.open(noop)
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""
         if self.config.opens_late:
             for client in self._clients:
-                self._sim.call_at(self.config.start, client.open, _nothing)
+                self._sim.call_at(self.config.start, client.open, noop)
         self._recorder.start()
 
     def check(self) -> list[str]:
@@ -140,10 +140,6 @@ class NuwaHistory:
             case "fresh" | "get" | "watch":
                 return str(bytes(value).decode())
         return ""
-
-
-def _nothing() -> None:
-    """The session is open; the recorder begins the operations."""
 
 
 def _told(_: object) -> None:

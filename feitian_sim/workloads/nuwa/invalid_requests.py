@@ -5,13 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
+from feitian_sim.kernel import Steps
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.commands import Create, Delete, Put
 from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
+from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
 _RIGHT, _WRONG = b"right", b"wrong"
 #: The largest value that is made to exceed a limit, in bytes.

@@ -11,7 +11,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
-from feitian_sim.kernel import SECOND, LoadComplete, Owner, Simulation, Timer, Unfinished
+from feitian_sim.kernel import SECOND, LoadComplete, Owner, Simulation, Timer, Unfinished, noop
 from feitian_sim.kuafu import CallError, Endpoint, IncomingCall, Need
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.lock import Lock
@@ -221,7 +221,7 @@ class LockClient:
         lock = self._lock
         if lock is None or not lock.token:
             return
-        self._caller.call(self._resource, Touch(self._number, self._token), _DEADLINE_NS, _ignore, _ignore_error)
+        self._caller.call(self._resource, Touch(self._number, self._token), _DEADLINE_NS, noop, _ignore_error)
         self._owner.call_later(self._load.config.touch_every, partial(self._work_on, self._token))
 
     def _work_on(self, token: int) -> None:
@@ -267,10 +267,6 @@ class LockClient:
     def _think(self) -> None:
         think = self._load.config.think
         self._owner.call_later(0 if think is None else think.sample(self._pauses), self._wish)
-
-
-def _ignore(_: object) -> None:
-    """The resource publishes the result as a fact."""
 
 
 def _ignore_error(_: CallError) -> None:

@@ -5,13 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from typing import Any
 
-from feitian_sim.kernel import MILLISECOND
+from feitian_sim.kernel import MILLISECOND, Steps
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.runtime.subsystem import resolved
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
 from feitian_sim.workloads.wrong_requests.facts import FixtureRead, StepDecided, StepTried, WrongRequestAnswered
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest
 
 #: Pause before a step is tried again.
 _AGAIN_NS = 300 * MILLISECOND

@@ -8,11 +8,11 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, ClassVar
 
+from feitian_sim.kernel import Steps
 from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
 
-Steps = Generator[Any, Any, Any]
 #: In place of a code: something else has happened meanwhile, so that the request was not wrong any more.
 OVERTAKEN = "overtaken"
 

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator
 from typing import Any, Protocol
 
-from feitian_sim.kernel import SECOND, Owner, Simulation
+from feitian_sim.kernel import SECOND, Owner, Simulation, Steps
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.discovery import directory_of
 from feitian_sim.nuwa.results import Answer
@@ -19,8 +19,6 @@ from feitian_sim.services.ace.facts import InstanceGone, InstanceRefused
 from feitian_sim.services.ace.ports import PROGRAM, pool_of
 from feitian_sim.services.ecs.errors import NO_INSTANCE, NO_STOCK, EcsError
 from feitian_sim.services.ecs.placement import PlacementGroup
-
-Steps = Generator[Any, Any, Any]
 
 _RETRY_NS = SECOND
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Generator, Iterator
 from dataclasses import replace
 from typing import Any
 
-from feitian_sim.kernel import SECOND, ScenarioError
+from feitian_sim.kernel import SECOND, ScenarioError, Steps
 from feitian_sim.kuafu import CallError, ServiceCaller
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.nuwa.wiring import NuwaCell
@@ -16,7 +16,7 @@ from feitian_sim.services.ace import messages as m
 from feitian_sim.services.ace.ports import CONTROL, ROUTERS
 from feitian_sim.services.ace.wiring import AceCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
+from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
 _CALL_NS = 2 * SECOND
 _DENIED, _NOT_FOUND = "denied", str(errors.NOT_FOUND)

@@ -14,7 +14,7 @@ from array import array
 from collections.abc import Callable, Generator, Mapping, Sequence
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRefused
@@ -22,7 +22,6 @@ from feitian_sim.services.ecs.host.disk_stalls import DiskStalls
 from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.records import Disk
 
-Steps = Generator[Any, Any, Any]
 BLOCK_BYTES = 4096
 #: Stands for a block that was written and says nothing.
 WRITTEN = b"\0"

@@ -8,18 +8,13 @@ there, and nowhere else.
 
 from __future__ import annotations
 
-from collections.abc import Generator
-from typing import Any
-
 from feitian_sim.hardware import Machine
 from feitian_sim.hardware.network import Network
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.ecs.config import MigrationConfig
 from feitian_sim.services.ecs.facts import InstanceMigrated, MigrationRound
 from feitian_sim.services.ecs.host.guest import Guest
-
-Steps = Generator[Any, Any, Any]
 
 
 class MigrationFailed(Exception):

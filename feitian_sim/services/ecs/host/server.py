@@ -14,7 +14,7 @@ from typing import Any
 
 from feitian_sim.fuxi.resources import MILLICORES
 from feitian_sim.hardware import DataCenter, Machine
-from feitian_sim.kernel import SECOND, Owner, SimulatedError, Simulation, Timer
+from feitian_sim.kernel import SECOND, Owner, SimulatedError, Simulation, Steps, Timer
 from feitian_sim.kuafu import CallFailed, Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguRefused
@@ -38,7 +38,6 @@ from feitian_sim.services.ecs.ports import HOST_PORT, HOST_ROLE, host_at
 from feitian_sim.services.ecs.program import InstanceProgram
 from feitian_sim.services.ecs.records import Disk, Instance
 
-Steps = Generator[Any, Any, Any]
 _CALL_NS = 2 * SECOND
 _RETRY_NS = SECOND
 _TAKE_NS = 30 * SECOND

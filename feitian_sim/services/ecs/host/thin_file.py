@@ -9,13 +9,12 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator, Sequence
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.block_file import BlockFile
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 
-Steps = Generator[Any, Any, Any]
 #: Segments that are created concurrently for preloaded data.
 _PRELOAD_BATCH = 64
 

@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Generator
 from itertools import accumulate
 from typing import Any
 
 from feitian_sim.fuxi.loads.jobs import tell_account
 from feitian_sim.fuxi.resources import MILLICORES
-from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Stream
+from feitian_sim.kernel import SECOND, LoadComplete, ScenarioError, Steps, Stream
 from feitian_sim.services.ecs.client import InstanceClient
 from feitian_sim.services.ecs.errors import NO_STOCK, QUOTA, EcsError
 from feitian_sim.services.ecs.loads.config import InstancesLoad, InstanceTraceLoad
@@ -22,7 +21,6 @@ from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
 
-Steps = Generator[Any, Any, None]
 _GIB = 1 << 30
 #: Pause of a client without ``think`` for whose instance there is no room or quota. Source: own assumption.
 _REFUSED_NS = SECOND

@@ -9,7 +9,7 @@ from collections.abc import Callable, Generator, Iterator
 from dataclasses import replace
 from typing import Any
 
-from feitian_sim.kernel import GIB
+from feitian_sim.kernel import GIB, Steps
 from feitian_sim.services.ecs import errors
 from feitian_sim.services.ecs import messages as m
 from feitian_sim.services.ecs.errors import EcsError
@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.facts import InstancePlaced
 from feitian_sim.services.ecs.records import Instance
 from feitian_sim.services.ecs.wiring import EcsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest, error_of, wrong
 
 
 class EcsTenant(Tenant):

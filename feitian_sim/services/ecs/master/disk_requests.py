@@ -7,12 +7,12 @@ snapshot has the same layers and a file of its own. A layer is deleted when noth
 
 from __future__ import annotations
 
-from collections.abc import Generator, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import SECOND, SimulatedError, Simulation
+from feitian_sim.kernel import SECOND, SimulatedError, Simulation, Steps
 from feitian_sim.kuafu import CallFailed, IncomingCall
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.server_process import ServerProcess
@@ -27,7 +27,6 @@ from feitian_sim.services.ecs.paths import disk_path, layer_path
 from feitian_sim.services.ecs.ports import host_at
 from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
-Steps = Generator[Any, Any, Any]
 _RETRY_NS = SECOND
 _COPY_NS = 3600 * SECOND
 #: Disks are sold in whole GiB.

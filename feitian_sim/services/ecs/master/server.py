@@ -6,12 +6,11 @@ The elected one takes the record log over, reads it, and serves.
 from __future__ import annotations
 
 import math
-from collections.abc import Callable, Generator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 from feitian_sim.hardware import Machine
-from feitian_sim.kernel import Simulation, Stream
+from feitian_sim.kernel import Simulation, Steps, Stream
 from feitian_sim.kuafu import Identities, IncomingCall, Kuafu
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.runtime.elected_server import ElectedServer
@@ -30,7 +29,6 @@ from feitian_sim.services.ecs.placement import HostPolicy
 from feitian_sim.services.ecs.ports import MASTER_PORT, MASTER_ROLE
 from feitian_sim.services.ecs.records import KINDS, Instance
 
-Steps = Generator[Any, Any, Any]
 SERVICE = "ecs"
 ELECTION = "/ecs/masters/"
 #: Folder of the record log in Pangu.

@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
+from feitian_sim.kernel import Steps
 from feitian_sim.services.oss import errors
 from feitian_sim.services.oss import messages as m
 from feitian_sim.services.oss.content import content_of, etag_of
@@ -16,7 +17,7 @@ from feitian_sim.services.oss.errors import OssError
 from feitian_sim.services.oss.loads.object_history import delete_all
 from feitian_sim.services.oss.wiring import OssCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Steps, Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest, error_of, wrong
 
 _SIZE_BYTES = 1000
 _RIGHT, _WRONG = content_of("right", _SIZE_BYTES), content_of("wrong", _SIZE_BYTES)

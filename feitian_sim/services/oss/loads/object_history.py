@@ -10,8 +10,7 @@ from collections.abc import Generator
 from contextlib import suppress
 from typing import Any
 
-from feitian_sim.kernel import MILLISECOND, Simulation
-from feitian_sim.pangu.loads.interface import Steps
+from feitian_sim.kernel import MILLISECOND, Simulation, Steps
 from feitian_sim.services.oss.client import ObjectClient
 from feitian_sim.services.oss.content import Content, content_of, etag_of, etag_of_parts, part_of
 from feitian_sim.services.oss.errors import (

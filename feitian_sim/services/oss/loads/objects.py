@@ -10,7 +10,7 @@ from collections.abc import Generator, Iterator
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import LoadComplete, ScenarioError, Simulation
+from feitian_sim.kernel import LoadComplete, ScenarioError, Simulation, Steps
 from feitian_sim.kernel.units import rounded_size
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.services.oss.client import ObjectClient
@@ -35,8 +35,6 @@ from feitian_sim.workloads.facts import Invoked, LoadAccount, MixDropped, MixRea
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.trace_span import outside_the_run
-
-Steps = Generator[Any, Any, Any]
 
 _LISTED = 100
 #: Objects that each process writes at once where they cannot be preloaded.

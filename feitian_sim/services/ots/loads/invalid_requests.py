@@ -6,13 +6,14 @@ from collections.abc import Callable, Generator, Iterator
 from functools import partial
 from typing import Any
 
+from feitian_sim.kernel import Steps
 from feitian_sim.services.ots import errors
 from feitian_sim.services.ots.messages import CONDITION_FAILED, Condition
 from feitian_sim.services.ots.row_requests import RowWrite
 from feitian_sim.services.ots.rows import Row
 from feitian_sim.services.ots.wiring import OtsCell, insist
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, wrong
+from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wrong
 
 _THERE, _MISSING = ("group", 1), ("group", 2)
 _RIGHT: Row = {"value": "right"}

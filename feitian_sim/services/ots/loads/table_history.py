@@ -9,8 +9,7 @@ from __future__ import annotations
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Simulation
-from feitian_sim.pangu.loads.interface import Steps
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.services.ots.client import TableClient
 from feitian_sim.services.ots.errors import TIMEOUT, OtsError
 from feitian_sim.services.ots.loads.config import TableHistoryLoad

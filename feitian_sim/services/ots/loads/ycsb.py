@@ -7,12 +7,12 @@ cells, joined by spaces. A cell that an operation writes has a tag of its own.
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Generator, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 from functools import partial
 from itertools import accumulate
 from typing import Any
 
-from feitian_sim.kernel import ScenarioError, Simulation, Stream
+from feitian_sim.kernel import ScenarioError, Simulation, Steps, Stream
 from feitian_sim.kernel.data_files import open_text
 from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.pangu.wiring import PanguCell
@@ -32,7 +32,6 @@ from feitian_sim.workloads.facts import Invoked, Returned
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.readiness import awaiting
 
-Steps = Generator[Any, Any, None]
 _USER = "ycsb"
 #: Records that are written at once before the first operation.
 _FILL_ROWS = 100

@@ -14,8 +14,8 @@ from itertools import pairwise
 from typing import Any
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
-from feitian_sim.fuxi.service.program import PartitionContext, Steps
-from feitian_sim.kernel import SECOND
+from feitian_sim.fuxi.service.program import PartitionContext
+from feitian_sim.kernel import SECOND, Steps, noop
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.pangu.client import PanguClient
 from feitian_sim.pangu.client.retry import PanguError
@@ -66,7 +66,7 @@ class Compactions:
         self._named = 0
         self._is_flushing = self._is_merging = False
         #: Called when a compaction has ended.
-        self.progressed: Callable[[], object] = _nothing
+        self.progressed: Callable[[], object] = noop
 
     @property
     def is_behind(self) -> bool:
@@ -277,7 +277,3 @@ def _only_moves(chosen: Compaction) -> bool:
     """Whether a file can go to another level as it is."""
     (first, *others) = chosen.inputs
     return not others and not first.is_cut and not first.deletions and first.level != chosen.level
-
-
-def _nothing() -> None:
-    """A callback that does nothing."""

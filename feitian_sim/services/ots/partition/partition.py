@@ -15,7 +15,8 @@ from itertools import accumulate
 
 from feitian_sim.fuxi.service.messages import NEVER, Answered, Request
 from feitian_sim.fuxi.service.partition_log import PartitionLog, reason_of
-from feitian_sim.fuxi.service.program import PartitionContext, Steps
+from feitian_sim.fuxi.service.program import PartitionContext
+from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.retry import PanguError
 from feitian_sim.services.ots.messages import ReadRows, RowsRead, RowsScanned, ScanRows, WriteRows
 from feitian_sim.services.ots.partition.blocks import BlockReader, Blocks, Missing

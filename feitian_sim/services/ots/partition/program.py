@@ -13,7 +13,8 @@ from dataclasses import replace
 from typing import Any
 
 from feitian_sim.fuxi.service.partition_log import PartitionLog
-from feitian_sim.fuxi.service.program import PartitionContext, Steps
+from feitian_sim.fuxi.service.program import PartitionContext
+from feitian_sim.kernel import Steps
 from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 from feitian_sim.services.ots.partition.blocks import BlockReader
 from feitian_sim.services.ots.partition.compaction_policies import CompactionPolicy

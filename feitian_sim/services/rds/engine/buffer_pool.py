@@ -10,13 +10,11 @@ from collections import OrderedDict
 from collections.abc import Callable, Generator
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds.engine.disk import Disk
 from feitian_sim.services.rds.engine.index import PageMissing
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Page, page_from
-
-Steps = Generator[Any, Any, None]
 
 
 class BufferPool:

@@ -9,11 +9,9 @@ from __future__ import annotations
 from collections.abc import Generator, Sequence
 from typing import Any
 
-from feitian_sim.kernel import SimulatedError, Simulation
+from feitian_sim.kernel import SimulatedError, Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.ecs.program import BlockDevice
-
-Steps = Generator[Any, Any, Any]
 
 
 class DiskClosed(SimulatedError):

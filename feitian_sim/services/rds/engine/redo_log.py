@@ -11,13 +11,11 @@ from collections.abc import Callable, Generator
 from dataclasses import dataclass
 from typing import Any
 
-from feitian_sim.kernel import Simulation
+from feitian_sim.kernel import Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds.engine.disk import Disk
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.engine.redo import BatchReader, Redo, batch_blocks, blocks_of
-
-Steps = Generator[Any, Any, None]
 
 #: Blocks that recovery reads at once.
 _READ_BLOCKS = 256

@@ -11,7 +11,7 @@ from collections.abc import Callable, Generator, Iterable, Mapping, Sequence
 from functools import partial
 from typing import Any, TypeVar
 
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.services.rds.config import StorageConfig
 from feitian_sim.services.rds.engine.buffer_pool import BufferPool
 from feitian_sim.services.rds.engine.disk import Disk
@@ -23,7 +23,6 @@ from feitian_sim.services.rds.engine.tables import Table, layout_of
 from feitian_sim.services.rds.errors import TRANSACTION_TOO_LARGE, RdsError
 
 T = TypeVar("T")
-Steps = Generator[Any, Any, None]
 
 #: A row by its table and its key.
 RowName = tuple[str, Key]

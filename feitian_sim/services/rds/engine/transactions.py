@@ -11,7 +11,7 @@ from collections.abc import Callable, Generator
 from functools import partial
 from typing import Any
 
-from feitian_sim.kernel import Owner, Simulation
+from feitian_sim.kernel import Owner, Simulation, Steps
 from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.services.rds.config import TransactionConfig
 from feitian_sim.services.rds.engine.locks import Request, RowLocks
@@ -28,8 +28,6 @@ from feitian_sim.services.rds.errors import (
     RdsError,
 )
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
-
-Steps = Generator[Any, Any, Any]
 
 #: Of each connection, the number of the last transaction that it has committed. It is written with the transaction
 #: itself, so a client that got no answer can ask, also after a fail-over.

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Generator
 from typing import Any, cast
 
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import ScenarioError, Steps
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.config import BankDataset
 from feitian_sim.services.rds.datasets import ACCOUNTS, BankAccounts
@@ -22,8 +22,6 @@ from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import Invoked, LoadAccount, Returned
 from feitian_sim.workloads.readiness import awaiting
-
-Steps = Generator[Any, Any, Any]
 
 _USER = "rds-bank"
 

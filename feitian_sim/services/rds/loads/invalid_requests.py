@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable, Generator, Iterator
 from typing import Any
 
-from feitian_sim.kernel import ScenarioError
+from feitian_sim.kernel import ScenarioError, Steps
 from feitian_sim.services.rds import errors
 from feitian_sim.services.rds import messages as m
 from feitian_sim.services.rds.client import OpenTransaction
@@ -16,7 +16,7 @@ from feitian_sim.services.rds.errors import RdsError
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 from feitian_sim.services.rds.wiring import RdsCell
 from feitian_sim.workloads.context import LoadContext
-from feitian_sim.workloads.wrong_requests.tenant import Steps, Tenant, WrongRequest, error_of, wrong
+from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, error_of, wrong
 
 _KEY, _ROW = (0,), {"value": 0}
 #: A transaction that is too large for the redo log is tried only if so many rows make one.

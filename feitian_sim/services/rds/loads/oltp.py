@@ -3,11 +3,10 @@
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Generator
 from itertools import accumulate
 from typing import Any
 
-from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Stream
+from feitian_sim.kernel import SECOND, ScenarioError, Simulation, Steps, Stream
 from feitian_sim.kernel.data_files import open_text
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.config import DatabaseConfig, RecordsDataset, TpccDataset, origin_of
@@ -23,8 +22,6 @@ from feitian_sim.workloads.facts import MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.readiness import awaiting
 from feitian_sim.workloads.traces.account import TraceAccount
-
-Steps = Generator[Any, Any, Any]
 
 _USER = "rds-oltp"
 #: Records of a range.

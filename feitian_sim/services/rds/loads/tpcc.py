@@ -6,17 +6,14 @@ keys in for a fixed time before a transaction and thinks afterwards (clause 5.2.
 
 from __future__ import annotations
 
-from collections.abc import Generator
 from types import MappingProxyType
 from typing import Any, NamedTuple
 
-from feitian_sim.kernel import SECOND, Stream
+from feitian_sim.kernel import SECOND, Steps, Stream
 from feitian_sim.kernel import portable_math as steady
 from feitian_sim.services.rds.client import OpenTransaction
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 from feitian_sim.services.rds.tpcc_tables import CUSTOMERS, DISTRICTS, ITEMS
-
-Steps = Generator[Any, Any, Any]
 
 #: Constants of the distribution NURand, which a run may choose.
 _C_CUSTOMER, _C_ITEM = 259, 5119
