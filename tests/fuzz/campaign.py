@@ -35,6 +35,8 @@ Record = dict[str, Any]
 _MEMORY_BYTES = 4 << 30
 #: A worker is killed after this much CPU time for one case; signal handlers cannot interrupt compiled code.
 _KILL_CPU_S = 150
+#: A worker is replaced after this many cases, before what they leave behind fills its address space.
+_CASES_PER_WORKER = 100
 
 
 def write_finding(file: Path, case: Case, verdict: Verdict) -> None:
@@ -90,7 +92,7 @@ def _replay(file: Path) -> Verdict:
 
 def _worker() -> ProcessPoolExecutor:
     """A pool of one process, so that its death affects one case."""
-    return ProcessPoolExecutor(1, get_context("spawn"))
+    return ProcessPoolExecutor(1, get_context("spawn"), max_tasks_per_child=_CASES_PER_WORKER)
 
 
 def _killed(seed: int, number: int, folder: Path) -> Record:
