@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from functools import partial
 
 import numpy as np
@@ -16,9 +17,17 @@ _MOVES_DATA = ("pangu.repair", "pangu.move", "pangu.drained", "fuxi.app_ended", 
 
 def machine_down_s(tables: Tables) -> Measured:
     """Seconds that machines spent down, added up; a machine still down at the end counts until then."""
-    crashed, restarted = "hardware.machine_crashed", "hardware.machine_restarted"
-    until_end_s = tables.duration_s * (tables.count(crashed) - tables.count(restarted))
-    return until_end_s - tables.total(crashed, "time_s") + tables.total(restarted, "time_s")
+    total_s = 0.0
+    crashed, restarted = (tables.columns(f"hardware.machine_{kind}") for kind in ("crashed", "restarted"))
+    # A machine can also start without having crashed: one that an operation added while it was stopped.
+    events = [(time_s, is_up, name) for is_up, facts in enumerate((crashed, restarted)) if facts
+              for time_s, name in zip(facts["time_s"].tolist(), facts["machine"].tolist(), strict=True)]  # fmt: skip
+    balance: Counter[str] = Counter()
+    for time_s, is_up, name in sorted(events):
+        if not is_up or balance[name]:
+            balance[name] += -1 if is_up else 1
+            total_s += time_s if is_up else -time_s
+    return total_s + tables.duration_s * balance.total()
 
 
 def flow_s(tables: Tables) -> Durations | None:

@@ -27,6 +27,8 @@ IntArray = npt.NDArray[np.int64]
 Q = TypeVar("Q", bound=int)
 _BISECTIONS = 50
 _NEARLY_ALL = 0.999
+#: With heavier tails than these, extreme draws overflow.
+_MIN_SHAPE, _MAX_SIGMA = 0.1, 10
 
 
 class Distribution(StrictModel):
@@ -131,7 +133,7 @@ class Weibull(Distribution, Generic[Q]):
     """Weibull distribution, failures early (shape < 1) or late (shape > 1): scale (-ln(1 - u))^(1/shape)."""
 
     kind: Literal["weibull"]
-    shape: float = Field(gt=0, description="Shape; below 1 failures come early, above 1 late.")
+    shape: float = Field(ge=_MIN_SHAPE, description="Shape; below 1 failures come early, above 1 late.")
     scale: Q = Field(description="Scale: the value that 63.2 % of draws stay below.")
 
     def quantiles(self, uniforms: FloatArray) -> FloatArray:
@@ -150,7 +152,7 @@ class LogNormal(Distribution, Generic[Q]):
 
     kind: Literal["lognormal"]
     median: Q = Field(description="Median.")
-    sigma: float = Field(gt=0, description="Standard deviation of the natural logarithm.")
+    sigma: float = Field(gt=0, le=_MAX_SIGMA, description="Standard deviation of the natural logarithm.")
 
     def quantiles(self, uniforms: FloatArray) -> FloatArray:
         """See :meth:`Distribution.quantiles`."""
@@ -165,7 +167,7 @@ class Pareto(Distribution, Generic[Q]):
     """Pareto distribution, with a heavy tail: minimum (1 - u)^(-1/shape), cut at ``maximum`` when given."""
 
     kind: Literal["pareto"]
-    shape: float = Field(gt=0, description="Tail index; the mean is infinite at or below 1.")
+    shape: float = Field(ge=_MIN_SHAPE, description="Tail index; the mean is infinite at or below 1.")
     minimum: Q = Field(description="Smallest value.")
     maximum: Q | None = Field(default=None, description="Largest value; draws above it become it.")
 

@@ -20,8 +20,8 @@ def measured(tables: Mapping[str, Mapping[str, list[Any]]], warmup_s: float = 0.
 def test_down_time_counts_to_the_restart_or_the_end() -> None:
     values = measured(
         {
-            "hardware.machine_crashed": {"time_s": [10.0, 20.0]},
-            "hardware.machine_restarted": {"time_s": [15.0]},
+            "hardware.machine_crashed": {"time_s": [10.0, 20.0], "machine": ["a", "b"]},
+            "hardware.machine_restarted": {"time_s": [15.0], "machine": ["a"]},
         }
     )
     assert values["hardware.machine_down_s"] == 5.0 + 80.0
