@@ -370,6 +370,8 @@ class Profile:
 
     on: Mapping[str, float]
     strikes: int
+    #: Name of its random streams, if not its own: recorded seeds depend on it.
+    stream: str = ""
 
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(

@@ -203,7 +203,6 @@ METRICS: tuple[Metric, ...] = (
         "a byte from rack to rack counts twice. A lower bound while a repair, a move or a finite load is "
         "unfinished.",
         partial(carried_bytes, "rack"),
-        renamed_from="hardware.cross_rack_bytes",
         label="uplink traffic, up plus down",
         category="total",
         better="lower",

@@ -441,8 +441,6 @@ class Metric:
     headline: bool | tuple[str, ...] = False
     #: Whether it is a maximum or percentile of periodic samples, and so depends on ``sample_every``.
     sampled: bool = False
-    #: Its former id. Scenarios that use it still run, with a warning.
-    renamed_from: str = ""
     #: Whether ``compute`` returns many values, which are then shown as statistics.
     statistics: bool = False
     #: Whether the 99.9th percentile is among the statistics.

@@ -411,7 +411,6 @@ METRICS: tuple[Metric, ...] = (
         "copies counts with the time until the end of the run, also if no copy is on a living server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,
-        renamed_from="pangu.recovery_s",
         label="chunk repair after detection",
         category="duration",
         better="lower",
@@ -425,7 +424,6 @@ METRICS: tuple[Metric, ...] = (
         "the last repair. While chunks still lack replicas at the end of the run, the time until then is a lower bound. "
         "It leaves out the time until detection, and the time between incidents: see pangu.time_at_risk_s.",
         restored_s,
-        renamed_from="pangu.restored_s",
         label="repair after detection",
         category="duration",
         better="lower",
@@ -475,7 +473,6 @@ METRICS: tuple[Metric, ...] = (
         "Replicas, or pieces of stripes, restored by repairs (pangu.repair: sum of chunks). A lower bound while repair "
         "is unfinished.",
         lambda tables: repair_total(tables.total(_REPAIR, "chunks"), tables),
-        renamed_from="pangu.chunks_repaired",
         label="replicas repaired",
         category="total",
     ),

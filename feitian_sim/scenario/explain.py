@@ -18,6 +18,7 @@ from feitian_sim.kernel.value_errors import describe
 from feitian_sim.runtime.lint import dotted, nearest, shortened
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.model import platform_model
+from feitian_sim.scenario.renamed import new_name, renamed_metric
 from feitian_sim.scenario.source.overrides import key_path
 from feitian_sim.scenario.source.schema_walk import Branch, annotation_of, branches, field_names, inner
 
@@ -55,6 +56,8 @@ def explain(key: str) -> Explanation:
     try:
         metric, statistic = metrics.split(key)
     except ValueError:
+        if message := renamed_metric(key):
+            raise ScenarioError(message) from None
         return _explain_key(key)
     which = f"{statistic} of " if statistic else ""
     inside = tuple((name, "") for name in metric.names()) if metric.statistics and not statistic else ()
@@ -118,6 +121,8 @@ def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
     before = f"{parent}." if parent else ""
     # ``load.file_size`` is a key too, of whatever kind of load.
     below = [name for branch in _items(found) if branch.model for name in field_names(branch.model)]
+    if new := new_name(part, [*names, *below]):
+        return f"{before}{part} was renamed to {before}{new}"
     metrics = [name.removeprefix(before) for name in library().ids() if name.startswith(before)]
     near = nearest(part, [*names, *below, *metrics])
     hint = f"; did you mean {before + near!r}?" if near else ""

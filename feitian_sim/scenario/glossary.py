@@ -84,6 +84,8 @@ def _is_key(section: str, name: str) -> bool:
 
 
 def _with_nearest(name: str, refusal: str) -> str:
+    if " was renamed to " in refusal:
+        return refusal
     ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
     near = nearest(name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GIVEN, *ids, *known_ids()])
     # The nearest key may be nearer still: it was looked for where the rest of the name leads.

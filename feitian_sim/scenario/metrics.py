@@ -16,6 +16,7 @@ from feitian_sim.kuafu import metrics as kuafu
 from feitian_sim.runtime.lint import nearest, shortened, suggestion
 from feitian_sim.runtime.subsystem import Subsystem
 from feitian_sim.scenario import load_metrics as workloads
+from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS, renamed_metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
 
@@ -26,7 +27,6 @@ class MetricTable:
         found = sorted(metrics, key=lambda metric: metric.id)
         self._by_id = {metric.id: metric for metric in found}
         assert len(self._by_id) == len(found), "two metrics have one id"
-        self._renamed = {metric.renamed_from: metric for metric in found if metric.renamed_from}
 
     def __iter__(self) -> Iterator[Metric]:
         return iter(self._by_id.values())
@@ -39,8 +39,8 @@ class MetricTable:
         return tuple(self._by_id)
 
     def find(self, name: str) -> Metric | None:
-        """The metric with this id, or with this former id."""
-        return self._by_id.get(name) or self._renamed.get(name)
+        """The metric with this id, or with this deprecated id."""
+        return self._by_id.get(METRICS[name] if name in DEPRECATED_METRICS else name)
 
     def split(self, name: str) -> tuple[Metric, str | None]:
         """``pangu.read_latency_s.p95`` as its metric and ``"p95"``. Raises ValueError with the nearest name."""
@@ -52,7 +52,7 @@ class MetricTable:
         head, _, tail = name.rpartition(".")
         metric = self.find(head)
         if metric is None:
-            raise ValueError(self._unknown(name))
+            raise ValueError(renamed_metric(name) or self._unknown(name))
         allowed = metric.statistic_names or tuple(STATISTICS)
         if tail not in allowed:
             raise ValueError(f"{head} has no statistic {tail!r}{suggestion(tail, allowed)}")

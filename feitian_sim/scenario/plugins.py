@@ -114,7 +114,7 @@ def instance_of(own: OwnClass, options: dict[str, Any], position: Position) -> A
 def fields_of(made: type[Any]) -> tuple[str, ...]:
     """The fields of a dataclass or model; empty for any other class."""
     if issubclass(made, BaseModel):
-        return tuple(made.model_fields)
+        return tuple(field.alias or name for name, field in made.model_fields.items())
     return tuple(field.name for field in fields(made) if field.init) if is_dataclass(made) else ()
 
 

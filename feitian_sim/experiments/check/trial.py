@@ -31,6 +31,7 @@ from feitian_sim.kernel.random_streams import Stream, stream_key
 from feitian_sim.kernel.units import format_duration
 from feitian_sim.scenario import Loaded, Scenario, load
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import MASTER_ROLE, NUWA_ROLE, PROXY_ROLE, log_sizes, roles
 from feitian_sim.services.ace.ports import CONTROL_ROLE
 from feitian_sim.services.ecs.ports import MASTER_ROLE as ECS_MASTER_ROLE
@@ -87,7 +88,7 @@ class Arena:
         self.judged = 0
         self.profile = profile or check.profile
         if self.profile not in PROFILES:
-            raise ScenarioError(f"there is no profile {self.profile!r} (profiles: {', '.join(PROFILES)})")
+            raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
         hosted = dict(roles(loaded.scenario))
         elected = (
             NUWA_ROLE,
@@ -165,7 +166,7 @@ class Arena:
         """
 
         def stream(purpose: str) -> Stream:
-            return Stream(stream_key(seed, 0, _STREAM, self.profile, purpose))
+            return Stream(stream_key(seed, 0, _STREAM, PROFILES[self.profile].stream or self.profile, purpose))
 
         until_ns, lost_instead = self.check.faults_until, 0
         if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.lost_instead:

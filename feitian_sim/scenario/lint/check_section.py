@@ -12,6 +12,7 @@ from feitian_sim.runtime.lint import Problem
 from feitian_sim.scenario.invariants import known_ids, safety_ids
 from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.scenario.partial_scenario import Draft
+from feitian_sim.scenario.renamed import new_name
 from feitian_sim.scenario.roles import log_sizes
 
 
@@ -91,4 +92,6 @@ def _no_majority(budget: BudgetConfig, role: str, members: int) -> str:
 def _unknown(what: str, found: str, names: tuple[str, ...], see: str = "") -> str:
     near = get_close_matches(found, names, n=1)
     hint = f", did you mean {near[0]}?" if near else ""
+    if what == "profile" and (new := new_name(found, names)):
+        hint = f"; it was renamed to {new!r}"
     return f"there is no {what} {found!r}{hint} ({see or ', '.join(names) or 'there is none'})"

@@ -53,6 +53,7 @@ from feitian_sim.scenario.lint.times import times_are_long_enough
 from feitian_sim.scenario.metrics import library
 from feitian_sim.scenario.partial_scenario import Draft
 from feitian_sim.scenario.policy_choice import policies_are_known, wants_racks
+from feitian_sim.scenario.renamed import DEPRECATED_METRICS, METRICS
 from feitian_sim.scenario.roles import MASTER_ROLE, bare_machines, roles
 from feitian_sim.services.ace.lint import (
     applications_are_possible,
@@ -358,12 +359,10 @@ def shown_metrics_exist(draft: Draft) -> Iterator[Problem]:
 
 def renamed_metrics(draft: Draft) -> Iterator[Problem]:
     """A metric is named by its former id."""
-    metrics = library(draft.scenario.subsystems)
     for path, text in (*draft.items("expect"), *draft.items("show")):
-        for metric in metrics:
-            if metric.renamed_from and text.lstrip().startswith(metric.renamed_from):
-                message = f"{metric.renamed_from} is now {metric.id}, which says what it measures"
-                yield draft.problem(path, f"{message}: see `feitian explain {metric.id}`")
+        for old in DEPRECATED_METRICS:
+            if text.lstrip().startswith(old):
+                yield draft.problem(path, f"{old} is now {METRICS[old]}: see `feitian explain {METRICS[old]}`")
 
 
 def _unmeasurable(draft: Draft, name: str) -> Iterator[str]:

@@ -14,7 +14,8 @@ from pydantic import BaseModel
 from pydantic_core import ErrorDetails
 
 from feitian_sim.kernel.value_errors import describe, value_in_words
-from feitian_sim.runtime.lint import KeyPath, Problem, dotted, nearest, shortened, suggestion
+from feitian_sim.runtime.lint import KeyPath, Problem, dotted, nearest, shortened
+from feitian_sim.scenario.renamed import new_name, rename_or_suggestion
 from feitian_sim.scenario.source.schema_walk import Branch, Place, annotation_of, branches, field_names, locate
 from feitian_sim.scenario.source.yaml_nodes import Source
 
@@ -44,10 +45,14 @@ def _is_misspelt(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place
     return error["type"] == "missing" and any(
         other["type"] == "extra_forbidden"
         and where.path[:-1] == place.path
-        and nearest(str(where.path[-1]), _names(where.parents)) == place.rest[-1]
+        and _intended(str(where.path[-1]), _names(where.parents)) == place.rest[-1]
         for where, other in placed
         if place.rest
     )
+
+
+def _intended(key: str, names: Sequence[str]) -> str | None:
+    return new_name(key, names) or nearest(key, names)
 
 
 def _is_emptied(place: Place, error: ErrorDetails, placed: Sequence[tuple[Place, ErrorDetails]]) -> bool:
@@ -86,8 +91,8 @@ def _unknown_key(place: Place) -> str:
     key = str(place.path[-1])
     names = _names(place.parents)
     parent = dotted(place.path[:-1])
-    near = suggestion(key, names)
-    if "did you mean" not in near and (home := _home(key, place.parents)):
+    near = rename_or_suggestion(key, names)
+    if not _intended(key, names) and (home := _home(key, place.parents)):
         near = f"; did you mean {parent + '.' if parent else ''}{home}.{key}?{near}"
     return f"unknown key {key!r}{f' in {parent}' if parent else ''}{near}"
 
@@ -119,7 +124,7 @@ def _kinds(place: Place) -> list[str]:
 
 
 def _unknown_kind(name: str, place: Place, found: str) -> str:
-    return f"{name}: there is no kind {found!r}{suggestion(found, _kinds(place))}"
+    return f"{name}: there is no kind {found!r}{rename_or_suggestion(found, _kinds(place))}"
 
 
 def _no_kind(name: str, place: Place, found: Any) -> str:
@@ -132,7 +137,8 @@ def _no_kind(name: str, place: Place, found: Any) -> str:
 def _value_message(place: Place, error: ErrorDetails, written: str) -> str:
     kind = error["type"]
     if kind in {"literal_error", "enum"}:
-        return f"{describe(error['input'])} is not allowed here{suggestion(str(error['input']), _literals(place))}"
+        hint = rename_or_suggestion(str(error["input"]), _literals(place))
+        return f"{describe(error['input'])} is not allowed here{hint}"
     if kind == "string_pattern_mismatch" and (meaning := _meaning(place, str(place.path[-1]))):
         return f"{describe(error['input'])} does not fit: {meaning}"
     return value_in_words(error, written)

@@ -1,0 +1,155 @@
+"""Former names of keys, values and metrics. Using one is an error that gives the new name."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from types import MappingProxyType
+
+from feitian_sim.kernel.metric import without_kind
+from feitian_sim.runtime.lint import suggestion
+
+#: Old key, under the current path of its section as ``feitian explain`` takes it -> new key.
+KEYS: Mapping[str, str] = MappingProxyType(
+    {
+        "twin": "baseline",
+        "ace.applications.pages.NAME.sends": "side_effects",
+        "ace.applications.routing.health.refusals": "mark_down_on_error",
+        "ace.applications.scale.at_once": "immediate",
+        "ace.applications.versions.slower": "slowdown",
+        "check.budget.lost_instead": "disk_loss_probability",
+        "check.end_early.look_every": "check_every",
+        "check.end_early.whole": "full_run_share",
+        "cluster.sharing.card_piece": "nic_quantum",
+        "cluster.sharing.disk_piece": "disk_quantum",
+        "dayu.ask": "manual_approval",
+        "dayu.care": "strategy",
+        "dayu.orders": "commands",
+        "dayu.patience": "node_timeout",
+        "dayu.releases.answer_delay": "response_delay",
+        "dayu.releases.understands": "compatible_with",
+        "dayu.releases.way_back": "can_roll_back",
+        "dayu.spread.at_once": "parallel_downloads",
+        "dayu.spread.forget": "tracker_ttl",
+        "dayu.strategy.at_once": "max_unavailable",
+        "dayu.strategy.canary_for": "canary_duration",
+        "ecs.hosts.vacate_within": "evacuation_timeout",
+        "ecs.migration.most_sent": "max_transfer_ratio",
+        "faults.cluster-brownout.dark": "power_loss_probability",
+        "faults.cluster-brownout.dark_for": "power_loss_duration",
+        "faults.memory-leak.leaks": "leak_rate",
+        "faults.rack-power-loss.not_returning": "machine_loss_probability",
+        "fuxi.decisions_at_once": "concurrent_decisions",
+        "fuxi.disable.back_after": "reenable_after",
+        "fuxi.disable.marks": "blacklist_votes",
+        "fuxi.jobs.adopt_within": "adopt_timeout",
+        "fuxi.jobs.blacklist.most": "max_share",
+        "fuxi.jobs.stream_patience": "stream_timeout",
+        "fuxi.services.adopt_within": "adopt_timeout",
+        "fuxi.services.gather": "startup_timeout",
+        "fuxi.services.look_every": "check_every",
+        "fuxi.tubo.patience": "allocation_timeout",
+        "kuafu.largest": "max_message_size",
+        "kuafu.retry.first": "backoff",
+        "kuafu.retry.growth": "backoff_multiplier",
+        "kuafu.retry.longest": "backoff_max",
+        "load.block-history.away": "abandon_duration",
+        "load.block-history.leave": "abandon_probability",
+        "load.block-history.turns": "max_opens",
+        "load.fuxi-service.service.partitions.most": "max",
+        "load.fuxi-trace.shortest": "default_duration",
+        "load.instance-packing.ask": "demand",
+        "load.maintenance.lasts": "duration",
+        "load.rds-bank.most": "max_amount",
+        "load.rpc.discovery.leave_after": "grace_period",
+        "load.rpc.repeatable": "idempotent",
+        "load.web.crowds.lasts": "duration",
+        "load.web.patience": "timeout",
+        "nuwa.longest_retry": "backoff_max",
+        "nuwa.orders": "commands",
+        "odps.most_instances": "max_instances",
+        "oss.remember_buckets": "bucket_cache_ttl",
+        "oss.smallest_part": "min_part_size",
+        "oss.space.living_below": "rewrite_threshold",
+        "ots.most": "max_partitions",
+        "ots.storage.remember": "dedup_window",
+        "pangu.client.remember_locations": "location_cache_ttl",
+        "pangu.election.give_up": "resign_after",
+        "rds.databases.replication.silent_after": "standby_timeout",
+        "rds.databases.when_standby_silent": "on_standby_timeout",
+        "shennong.analysis.figures": "metrics",
+        "shennong.judge_cpu": "evaluate_cpu",
+        "shennong.rules.accrual.least_deviation": "min_std_deviation",
+        "shennong.rules.threshold.figure": "metric",
+        "shennong.rules.threshold.forget": "stale_after",
+        "shennong.rules.threshold.held": "for",
+        "shennong.rules.threshold.means": "detects",
+        "shennong.rules.threshold.silences": "inhibits",
+        "validation.quantities.estimate.figure": "metric",
+    }
+)
+#: Old value, after the current path of its key -> new value.
+VALUES: Mapping[str, str] = MappingProxyType(
+    {
+        "check.profile.duels": "leader-conflicts",
+        "faults.clock-freeze.then.goes-on": "resumes",
+        "load.wrong-requests": "invalid-requests",
+        "load.fuxi-jobs.order.in-turn": "round-robin",
+        "load.odps-queries.order.in-turn": "round-robin",
+        "pangu.repair.order.first-come": "fifo",
+        "rds.databases.on_standby_timeout.go-on-alone": "async",
+    }
+)
+#: Old metric id -> new id.
+METRICS: Mapping[str, str] = MappingProxyType(
+    {
+        "dayu.away_s": "dayu.node_offline_s",
+        "dayu.machines_hit_count": "dayu.bad_version_machines_count",
+        "dayu.refused_count": "dayu.rejected_count",
+        "dayu.spread_over_best_ratio": "dayu.spread_over_optimal_ratio",
+        "durability.recovery_s": "durability.repair_after_detection_s",
+        "durability.repair_bytes": "durability.repair_read_bytes",
+        "ecs.packing_refused_count": "ecs.packing_rejected_count",
+        "ecs.refused_cores_ratio": "ecs.rejected_cores_ratio",
+        "ecs.refused_count": "ecs.rejected_count",
+        "ecs.sold_cores_ratio": "ecs.allocated_cores_ratio",
+        "ecs.sold_memory_ratio": "ecs.allocated_memory_ratio",
+        "faults.absorbed_count": "faults.no_effect_count",
+        "faults.lasting_count": "faults.active_at_end_count",
+        "faults.trace_absorbed_count": "faults.trace_no_effect_count",
+        "fuxi.decision_longest_s": "fuxi.decision_max_s",
+        "fuxi.jobs_begun_count": "fuxi.jobs_offered_count",
+        "fuxi.jobs_refused_count": "fuxi.jobs_rejected_count",
+        "fuxi.owners_at_once_count": "fuxi.concurrent_owners_max",
+        "hardware.cross_rack_bytes": "hardware.uplink_bytes",
+        "nuwa.office_vacant_s": "nuwa.service_leaderless_s",
+        "odps.failed_statements": "odps.statements_failed_count",
+        "oss.errors_count": "oss.operations_failed_count",
+        "pangu.chunks_repaired": "pangu.replicas_repaired_count",
+        "pangu.chunks_short_count": "pangu.under_replicated_chunks_count",
+        "pangu.recovery_s": "pangu.chunk_repair_after_detection_s",
+        "pangu.restored_s": "pangu.restore_after_detection_s",
+        "rds.alone_ratio": "rds.unreplicated_commits_ratio",
+        "shennong.lag_s": "shennong.delivery_delay_s",
+        "shennong.named_ratio": "shennong.root_cause_top1_ratio",
+    }
+)
+#: Old metric ids that are still accepted, with a warning.
+DEPRECATED_METRICS = ("pangu.restored_s",)
+
+
+def new_name(name: str, allowed: Collection[str]) -> str | None:
+    """The allowed key or value that replaces ``name``. Sections that share a model share its old names."""
+    pairs = (*KEYS.items(), *VALUES.items())
+    return next((new for old, new in pairs if old.rpartition(".")[2] == name and new in allowed), None)
+
+
+def rename_or_suggestion(name: str, allowed: Collection[str]) -> str:
+    """The end of a message about an unknown key or value: its new name, or else the nearest allowed one."""
+    new = new_name(name, allowed)
+    return f"; it was renamed to {new!r}" if new else suggestion(name, allowed)
+
+
+def renamed_metric(name: str) -> str | None:
+    """The error message for an old metric id, with or without a kind or statistic; None for any other name."""
+    old = ".".join(without_kind(name).split(".")[:2])
+    return f"the metric {old!r} was renamed to {METRICS[old]!r}" if old in METRICS else None

@@ -1,0 +1,87 @@
+"""Every old name in the table is gone, and using it gives an error with its new name, which exists."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from feitian_sim.cli.main import invoke
+from feitian_sim.experiments.durability.figures import FIGURES
+from feitian_sim.faults.swarm import PROFILES
+from feitian_sim.kernel import ScenarioError
+from feitian_sim.runtime.lint import ScenarioProblems
+from feitian_sim.scenario.explain import explain, keys
+from feitian_sim.scenario.glossary import meanings
+from feitian_sim.scenario.load import load_text
+from feitian_sim.scenario.metrics import library
+from feitian_sim.scenario.renamed import DEPRECATED_METRICS, KEYS, METRICS, VALUES
+
+BASE = "name: old\nquestion: Why?\nduration: 1m\ncluster: {racks: 3, machines_per_rack: 3}\npangu: {}\n"
+
+
+@pytest.mark.parametrize(("old", "new"), KEYS.items())
+def test_an_old_key_is_replaced_by_its_new_one(old: str, new: str) -> None:
+    renamed = old.removesuffix(old.rpartition(".")[2]) + new
+    assert explain(renamed).key == renamed
+    with pytest.raises(ScenarioError) as found:
+        meanings(old)
+    assert str(found.value) == f"{old} was renamed to {renamed}"
+
+
+@pytest.mark.parametrize(("old", "new"), VALUES.items())
+def test_an_old_value_is_replaced_by_its_new_one(old: str, new: str) -> None:
+    key, _, value = old.rpartition(".")
+    allowed = PROFILES if key == "check.profile" else keys(key) or explain(key).allowed.split(", ")
+    assert new in allowed
+    assert value not in allowed
+
+
+@pytest.mark.parametrize(("old", "new"), METRICS.items())
+def test_an_old_metric_is_replaced_by_its_new_one(old: str, new: str) -> None:
+    ids = {*library().ids(), *(figure.name for figure in FIGURES)}
+    assert new in ids
+    assert old not in ids
+    if old not in DEPRECATED_METRICS:
+        with pytest.raises(ScenarioError, match=f"was renamed to '{new}'$"):
+            meanings(old)
+
+
+@pytest.mark.parametrize(
+    ("line", "new"),
+    [
+        ("twin: true", "baseline"),
+        ("dayu: {patience: 1s}", "node_timeout"),
+        ("fuxi: {tubo: {patience: 1s}}", "allocation_timeout"),
+        ("shennong: {rules: [{kind: absence, name: lost, figure: process.up, above: 1m}]}", "metric"),
+        ("faults: [{kind: clock-freeze, at: 1s, duration: 1s, target: {machine: r0/m0}, then: goes-on}]", "resumes"),
+        ("load: [{kind: wrong-requests, service: pangu}]", "invalid-requests"),
+        ("check: {profile: duels}", "leader-conflicts"),
+        ("sweep: {kuafu.largest: [32MiB, 64MiB]}", "max_message_size"),
+        ("expect: [nuwa.office_vacant_s.max < 1s]", "nuwa.service_leaderless_s"),
+        ("show: [pangu.chunks_short_count]", "pangu.under_replicated_chunks_count"),
+    ],
+)
+def test_a_scenario_with_an_old_name_gets_one_error_with_the_line(line: str, new: str) -> None:
+    with pytest.raises(ScenarioProblems) as found:
+        load_text(BASE + line)
+    (problem,) = found.value.problems
+    assert ":6:" in str(problem)
+    assert f"was renamed to {new!r}" in problem.message
+
+
+@pytest.mark.parametrize(
+    ("command", "options", "new"),
+    [
+        ("run", ["--set=kuafu.largest=32MiB"], "max_message_size"),
+        ("compare", ["--vary=kuafu.largest=32MiB,64MiB"], "max_message_size"),
+        ("compare", ["--vary=pangu.replicas=2,3", "--metric=faults.absorbed_count"], "faults.no_effect_count"),
+    ],
+)
+def test_an_option_with_an_old_name_gets_an_error(
+    command: str, options: list[str], new: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    file = tmp_path / "old.yaml"
+    file.write_text(BASE, encoding="utf-8")
+    assert invoke([command, str(file), *options, f"--output={tmp_path}"])
+    assert f"was renamed to {new!r}" in " ".join(capsys.readouterr().err.split())
