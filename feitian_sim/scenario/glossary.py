@@ -83,6 +83,8 @@ def _is_key(section: str, name: str) -> bool:
 
 
 def _with_nearest(name: str, refusal: str) -> str:
+    if " was renamed to " in refusal:
+        return refusal
     ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
     near = nearest(
         name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GAUGES, *ids, *ids_and_names(known_invariants())]

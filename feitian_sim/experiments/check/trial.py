@@ -30,6 +30,7 @@ from feitian_sim.kernel.units import format_duration
 from feitian_sim.runtime.subsystem import building_order, every_server
 from feitian_sim.scenario import Loaded, Scenario, load
 from feitian_sim.scenario.lint.loads import load_names
+from feitian_sim.scenario.renamed import rename_or_suggestion
 from feitian_sim.scenario.roles import PROXY_ROLE, log_sizes, roles
 
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
@@ -83,7 +84,7 @@ class Arena:
         self.judged = 0
         self.profile = profile or check.profile
         if self.profile not in PROFILES:
-            raise ScenarioError(f"there is no profile {self.profile!r} (profiles: {', '.join(PROFILES)})")
+            raise ScenarioError(f"there is no profile {self.profile!r}{rename_or_suggestion(self.profile, PROFILES)}")
         hosted = dict(roles(loaded.scenario))
         groups = tuple(role for role in _elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
@@ -152,7 +153,7 @@ class Arena:
         """
 
         def stream(purpose: str) -> Stream:
-            return Stream(stream_key(seed, 0, _STREAM, self.profile, purpose))
+            return Stream(stream_key(seed, 0, _STREAM, PROFILES[self.profile].stream or self.profile, purpose))
 
         until_ns, lost_instead = self.check.faults_until, 0
         if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.lost_instead:
