@@ -1,8 +1,8 @@
-"""Authority: Zhongkui as a part of the platform.
+"""Authority: Zhongkui, the platform's authentication and authorization service.
 
-``authorizer`` checks every call at every port; ``credentials`` issues what processes hold at the beginning; ``server``
-is the service that renews capabilities, changes keys and revokes; by ``trust_agent`` machines learn of new keys and
-revocations; by ``renewal`` processes renew their capabilities. ``wiring`` puts them on machines.
+``authorizer`` checks every call at every port; ``credentials`` issues the initial credentials; ``server`` is the service
+that renews capabilities, rotates keys and revokes; ``trust_agent`` delivers new keys and revocations to machines;
+``renewal`` renews the capabilities of processes. ``wiring`` puts them on machines.
 """
 
 from feitian_sim.authority.authorizer import Authorizer

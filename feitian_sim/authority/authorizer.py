@@ -1,12 +1,11 @@
 """The authorizer: checks every call at every port. It implements Kuafu's :class:`Guard` with Zhongkui's rules.
 
-Each server machine knows what news of keys and revocations has reached it, and which capabilities it has seen: the first
-sight of one costs it the verification of each signature of the chain, every later one a look-up. In the program the
-verification itself is done once for the whole simulation, and a known capability costs a dictionary look-up; nothing is
-ever taken for granted without it.
+Each server machine has its own view of keys and revocations, and a cache of verified capabilities: a miss costs the
+verification of each signature of the chain, a hit costs a lookup. The simulator itself verifies a capability once for the
+whole simulation and then uses a dictionary lookup; no capability is accepted unverified.
 
-A server compares the times of a capability with the wall clock of its own machine, which may be wrong. The authority
-writes these times by true time: its clock is the reference.
+A server compares the validity period of a capability with its own machine's wall clock, which may be wrong. The authority
+writes these times in true time: its clock is the reference.
 """
 
 from __future__ import annotations
@@ -25,12 +24,12 @@ from feitian_sim.kuafu import Holder, Need, Verdict
 from feitian_sim.zhongkui import Capability, Grant, Keyring, Reason, Revocations, answer, answers, verify
 from feitian_sim.zhongkui.verify import permits
 
-#: Before every reading of a clock.
+#: Earlier than any clock reading.
 _LONG_AGO_NS = -(1 << 62)
 
 
 class Known:
-    """A capability that a machine has verified, and the readings of its clock between which it holds."""
+    """A capability that a machine has verified, and the range of its clock in which it is valid."""
 
     __slots__ = ("from_ns", "permits", "subject", "until_ns")
 
@@ -58,12 +57,12 @@ class MachineTrust:
         self.keyring = keyring
         self.revocations = revocations
         self.known: dict[Capability, Known] = {}
-        #: Subjects whose capabilities of the beginning were verified before time 0.
+        #: Subjects whose initial capabilities were verified before time 0.
         self.known_before: dict[str, None] = {}
 
 
 class Authorizer:
-    """The authorizer of all servers of a simulation. ``clock_of(machine)``: its clock; without it all are true."""
+    """Authorizer of all servers of a simulation. Without ``clock_of(machine)`` all clocks show true time."""
 
     def __init__(
         self,
@@ -79,8 +78,8 @@ class Authorizer:
         self._clock_of = clock_of
         self.signatures = issuer.signatures
         self._trusts: dict[str, MachineTrust] = {}
-        # Valid capabilities, each with the versions of the keys and revocations by which it was last verified: machines
-        # with the same news find the same.
+        # Valid capabilities, each with the key and revocation versions against which it was last verified: machines with
+        # the same versions get the same result.
         self._valid: dict[Capability, tuple[tuple[int, int], Known]] = {}
         self._allowed = Verdict("", config.check_cpu)
         self.checked = 0
@@ -88,9 +87,9 @@ class Authorizer:
         self.verified = 0
         self.logins = 0
         self.cpu_ns = 0
-        #: Called with each process that begins to speak.
+        #: Called with each process that starts to communicate.
         self.on_hold: list[Callable[[Holder], object]] = []
-        #: Called when a server of a machine is shown what is signed with a key of which it has not heard.
+        #: Called when a server of a machine is shown a capability signed with an unknown key.
         self.on_unknown_key: dict[str, Callable[[], object]] = {}
         sim.final_probes.append(self._tell_totals)
         if sim.facts.wants(RulesSet):
@@ -105,7 +104,7 @@ class Authorizer:
         return trust
 
     def learn(self, machine: str, keyring: Keyring, revocations: Revocations) -> None:
-        """News has reached a machine: whatever it knew of capabilities must be looked at again."""
+        """Apply a key and revocation update on a machine, and clear its cache of verified capabilities."""
         trust = self.trust(machine)
         if keyring.version < trust.keyring.version or revocations.version < trust.revocations.version:
             return
@@ -117,13 +116,13 @@ class Authorizer:
 
     @property
     def skew_ns(self) -> int:
-        """By how much clocks may differ."""
+        """The tolerated clock skew."""
         return self._config.skew
 
     # The guard
 
     def hold(self, holder: Holder) -> None:
-        """A process begins to speak."""
+        """Register a process that starts to communicate."""
         for told in self.on_hold:
             told(holder)
 
@@ -132,7 +131,7 @@ class Authorizer:
         self.trust(machine).known_before[credential.subject] = None
 
     def login(self, credential: Any, nonce: bytes) -> tuple[bytes, int]:
-        """The proof that the subject holds its key, and what making it costs."""
+        """The proof that the subject holds its key, and its CPU cost."""
         self.cpu_ns += self._config.sign_cpu
         return answer(self.signatures, credential.key, credential.subject, nonce), self._config.sign_cpu
 
@@ -171,8 +170,7 @@ class Authorizer:
         return self._first_sight(trust, machine, subject, capability, permission, resource)
 
     def _for_anybody(self, machine: str, subject: str, resource: str) -> Verdict:
-        """A process that has answered the challenge may ask for its own capabilities, and for nothing else without
-        one."""
+        """Check a call without a capability: an authenticated process may only request its own capabilities."""
         if resource != RENEWAL:
             return self._refuse(machine, subject, "", resource, Reason.NOT_PERMITTED, self._config.check_cpu)
         self.cpu_ns += self._config.check_cpu
@@ -219,12 +217,12 @@ class Authorizer:
         return Verdict("", cpu_ns)
 
     def _from_ns(self, capability: Capability) -> int:
-        """From when a verified capability need not be looked at again: a clock can be set back."""
+        """Start of the period in which a cached verification is valid; needed since a clock can be set back."""
         begins_ns = max(link.grant.not_before_ns for link in capability.chain)
         return begins_ns - self._config.skew if begins_ns else _LONG_AGO_NS
 
     def _until_ns(self, trust: MachineTrust, capability: Capability) -> int:
-        """Until when a verified capability need not be looked at again."""
+        """End of the period in which a cached verification is valid."""
         ends = [link.grant.expires_ns for link in capability.chain]
         key = trust.keyring.key(capability.chain[0].key_id)
         if key is not None:

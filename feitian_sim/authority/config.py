@@ -1,4 +1,4 @@
-"""Zhongkui's part of the scenario: how long capabilities hold, and what checking them costs."""
+"""Zhongkui's scenario configuration: the lifetime of capabilities and the cost of checking them."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""Credentials: the keys and capabilities that processes hold, and their issuer at the beginning of a run.
+"""Credentials: the keys and capabilities that processes hold, and their issuer at the start of a run.
 
-At time 0 the cell has been running: every module and user that starts holds a key and capabilities that Zhongkui issued
-in the past. Seeds of keys come from the simulation's keyed streams, so the same subject has the same key in every run of
-a seed. By default a user of the cell may do everything with the cell's files, services and tables (N4).
+At time 0 the cell is already running: every module and user that starts holds a key and capabilities that Zhongkui issued
+in the past. Key seeds come from the simulation's keyed streams, so a subject has the same key in every run of a seed. By
+default a user of the cell has full access to the cell's files, services and tables (N4).
 """
 
 from __future__ import annotations
@@ -29,19 +29,19 @@ from feitian_sim.zhongkui import (
 from feitian_sim.zhongkui.verify import permits
 
 CELL = "cell"
-#: What every user of the cell may do with what the cell holds.
+#: Resources to which every user of the cell has access.
 USER_RESOURCES = ("fuxi://cell/apps/**", "nuwa://cell/**", "pangu://cell/**")
 USER_PERMISSIONS = ("create", "delegate", "delete", "list", "read", "write")
-#: Modules besides call each other.
+#: Modules may also call each other.
 MODULE_RESOURCES = ("fuxi://cell/**", "nuwa://cell/**", "pangu://cell/**", "replog://cell/**", "zhongkui://cell/**")
 MODULE_PERMISSIONS = ("call", "create", "delegate", "delete", "list", "read", "write")
 
 
 class Credential:
-    """A subject, its key and the capabilities that it holds; the first that fits is shown.
+    """A subject, its key and its capabilities; the first matching capability is presented.
 
-    ``make``: the key and the capabilities held at the beginning, which expire at ``expires_ns``. It is called at their
-    first use, since most processes of a large cell never speak, and signatures take time.
+    ``make`` returns the key and the initial capabilities, which expire at ``expires_ns``. It is called lazily, since most
+    processes of a large cell never communicate, and signing is slow.
     """
 
     def __init__(self, subject: str, expires_ns: int, make: Callable[[], tuple[KeyPair, tuple[Capability, ...]]]) -> None:
@@ -78,7 +78,7 @@ class Credential:
         self.renewals += 1
 
     def fitting(self, need: Need, message: Any) -> Capability | None:
-        """A capability that covers what a message needs; without one, any: the server will say what is missing."""
+        """A capability that covers the message; if none does, any capability: the server reports what is missing."""
         if len(self.capabilities) == 1:
             return self.capabilities[0]
         resource = need.of(message)
@@ -107,7 +107,7 @@ class CredentialIssuer:
         self._keys: dict[str, KeyPair] = {}
         self._credentials: dict[str, Credential] = {}
         self._policies: dict[str, tuple[tuple[str, ...], tuple[str, ...]]] = {}
-        #: The key that signs now, and all that verify.
+        #: The current signing key, and all verification keys.
         self.signing = self.signing_key(0)
         #: Valid signatures are known here, so those that the cell made itself need no verification.
         self.signatures = Signatures()
@@ -137,7 +137,7 @@ class CredentialIssuer:
         lifetime_ns: int | None = None,
         cell: str = CELL,
     ) -> Capability:
-        """A capability of its own from time 0 on, signed with the first key."""
+        """A root capability valid from time 0, signed with the first key."""
         lifetime_ns = self._config.lifetime if lifetime_ns is None else lifetime_ns
         return self.granted(subject, Grant.of(resources, permissions, 0, lifetime_ns), cell)
 
@@ -148,7 +148,7 @@ class CredentialIssuer:
     def delegated(self, above: Capability, signer: str, subject: str, grant: Grant) -> Capability:
         """A link below ``above`` for ``subject``, signed with the key of the subject ``signer``.
 
-        Nothing is checked. Checkers learn of the signature, so they can tell the link from a forged one.
+        Nothing is checked. The signature is emitted, so checkers can distinguish the link from a forged one.
         """
         key = self.key_of(signer)
         return self._told(delegated(above, key, self._next_serial(), subject, self.key_of(subject).public, grant), key)
@@ -163,8 +163,7 @@ class CredentialIssuer:
         return f"c{self._serials}"
 
     def renewed(self, subject: str, key: KeyPair, epoch: int, now_ns: int) -> Capability:
-        """A new capability with the rights that the subject held at the beginning, signed with ``key``; without any for a
-        subject that held none."""
+        """A new capability with the subject's initial rights (none if it had none), signed with ``key``."""
         resources, permissions = self._policies.get(subject, ((), ()))
         grant = Grant.of(resources, permissions, now_ns, now_ns + self._config.lifetime)
         return self._signed(f"{subject}@{now_ns}", subject, grant, epoch, key)
@@ -173,7 +172,7 @@ class CredentialIssuer:
         said = (cell, serial, subject, self.key_of(subject).public, grant, epoch, key.key_id, subject, None)
         return self._told(Capability(*said, self.signatures.made(key, Capability(*said, b"").body)), key)
 
-    # At the beginning
+    # Initial credentials
 
     def module(self, role: str, machine: str) -> Credential:
         """The credential of a module on a machine, the same through all its incarnations."""
@@ -184,9 +183,11 @@ class CredentialIssuer:
         return self._credential(f"user:{name}", (*USER_RESOURCES, *self._more), USER_PERMISSIONS)
 
     def operator(self) -> Credential:
-        """The credential of the cell's operator: to change keys, to revoke, to have machines join and leave, to order
-        other versions where there is Dayu, and to empty hosts where there is ECS, of instances, of databases or of
-        routers."""
+        """The credential of the cell's operator.
+
+        It permits key rotation, revocation, adding and removing machines, rollouts (with Dayu), and draining hosts of
+        instances, databases or routers (with ECS).
+        """
         resources = ("fuxi://cell/.machines", "nuwa://cell/.servers", "pangu://cell/.servers", "zhongkui://cell/**")
         return self._credential("operator", (*resources, *self._administered), ("admin",))
 

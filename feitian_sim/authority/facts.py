@@ -1,4 +1,4 @@
-"""Facts of Zhongkui: allowed and refused calls, keys, capabilities and revocations."""
+"""Facts of Zhongkui: allowed and denied calls, keys, capabilities and revocations."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("zhongkui.denied")
 class Denied(Fact):
-    """A server refused a call: for whom, what was asked, and why."""
+    """A server denied a call: the subject, the requested access, and the reason."""
 
     machine: str
     subject: str
@@ -28,7 +28,7 @@ class Allowed(Fact):
 
 @fact("zhongkui.totals", canonical=False)
 class Totals(Fact):
-    """Over the whole run: calls checked and refused, signatures that servers had to verify, and processor time spent."""
+    """Totals of the run: calls checked and denied, signatures verified by servers, and CPU time spent."""
 
     checked: int
     denied: int
@@ -39,7 +39,7 @@ class Totals(Fact):
 
 @fact("zhongkui.issued")
 class Issued(Fact):
-    """The authority gave a subject its capabilities again."""
+    """The authority renewed a subject's capabilities."""
 
     subject: str
     serial: str
@@ -48,8 +48,7 @@ class Issued(Fact):
 
 @fact("zhongkui.renewal_due", canonical=False, detail=True)
 class RenewalDue(Fact):
-    """At an inspection: a living process holds capabilities that it should have renewed. ``retry_ns``: from one attempt
-    to the next, at most."""
+    """At an inspection: a live process is overdue to renew. ``retry_ns``: the maximum retry interval."""
 
     machine: str
     subject: str
@@ -59,7 +58,7 @@ class RenewalDue(Fact):
 
 @fact("zhongkui.news_heard")
 class NewsHeard(Fact):
-    """A machine knows of a change of keys or a revocation."""
+    """A machine received a key or revocation update."""
 
     machine: str
     version: int
@@ -74,7 +73,7 @@ class KeyRotated(Fact):
 
 @fact("zhongkui.revoked")
 class Revoked(Fact):
-    """Everything of a subject, or one capability, counts no more."""
+    """All capabilities of a subject, or a single capability, were revoked."""
 
     subject: str
     serial: str
@@ -89,7 +88,7 @@ class KeyFounded(Fact):
 
 @fact("zhongkui.key_proposed", canonical=False, detail=True)
 class KeyProposed(Fact):
-    """An authority asks Nuwa to keep another key, which would replace the one before; ``version``: of that news."""
+    """An authority requests that Nuwa store a new key in place of ``before``; ``version``: of that update."""
 
     key: str
     before: str
@@ -99,7 +98,7 @@ class KeyProposed(Fact):
 
 @fact("zhongkui.looked_at", canonical=False, detail=True)
 class CapabilityLookedAt(Fact):
-    """A server saw a capability for the first time since it heard news; ``reason``: why it is void, or nothing."""
+    """A server verified a capability for the first time since its last update; ``reason``: why invalid, or empty."""
 
     machine: str
     subject: str
@@ -111,7 +110,7 @@ class CapabilityLookedAt(Fact):
 
 @fact("zhongkui.rules", canonical=False, detail=True)
 class RulesSet(Fact):
-    """The settings by which capabilities are judged in this run (:class:`ZhongkuiConfig`)."""
+    """The settings by which capabilities are verified in this run (:class:`ZhongkuiConfig`)."""
 
     cell: str
     skew_ns: int
@@ -129,9 +128,9 @@ class CapabilitySigned(Fact):
 
 @fact("zhongkui.change", canonical=False, detail=True)
 class ChangeProposed(Fact):
-    """An authority asks Nuwa to keep a change, or has learned that Nuwa has it (``is_kept``).
+    """An authority requests that Nuwa store a change, or has learned that it is stored (``is_kept``).
 
-    The change revokes a ``subject`` or a ``serial``, or it replaces a ``key``. News from ``version`` on contain it.
+    The change revokes a ``subject`` or a ``serial``, or replaces a ``key``. Updates from ``version`` on contain it.
     """
 
     version: int

@@ -1,4 +1,4 @@
-"""Messages of the authority: requests to it, its answers, and the news that it sends to machines."""
+"""Messages of the authority: requests, replies, and the key and revocation updates sent to machines."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from feitian_sim.kuafu import Need
 from feitian_sim.zhongkui import Capability, Keyring, Revocations
 
-#: Asking for one's own capabilities: all that is needed is to have answered the connection's challenge.
+#: Resource for requesting one's own capabilities: it needs only an authenticated connection.
 RENEWAL = "zhongkui://cell/renewal"
 NEWS = "zhongkui://cell/news"
 KEYS = "zhongkui://cell/keys"
@@ -17,12 +17,12 @@ _ENTRY_BYTES = 64
 
 @dataclass(frozen=True, slots=True)
 class Renew:
-    """Process to authority: renew the capabilities of the subject that the process has proved to be."""
+    """Process to authority: renew the capabilities of the authenticated subject."""
 
 
 @dataclass(frozen=True, slots=True)
 class Renewed:
-    """Authority to process: capabilities that hold from now on."""
+    """Authority to process: capabilities that are valid from now on."""
 
     capabilities: tuple[Capability, ...]
 
@@ -51,14 +51,14 @@ class Revoke:
 
 @dataclass(frozen=True, slots=True)
 class Done:
-    """A change is in force at the authority; ``version`` of the news that says so."""
+    """A change is in force at the authority; ``version``: of the update that contains it."""
 
     version: int
 
 
 @dataclass(frozen=True, slots=True)
 class AskNews:
-    """Trust agent to authority: ask for the present :class:`News`."""
+    """Trust agent to authority: request the current :class:`News`."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,8 +1,7 @@
-"""Renewal: every process renews its capabilities before they expire, and asks until it has them.
+"""Renewal: every process renews its capabilities before they expire, and retries until it succeeds.
 
-A subject gets them when it proves that it holds its key, so a process that was away for longer than their lifetime
-comes back without help. The time is drawn for each subject, so that capabilities issued together are not renewed
-together.
+A subject only has to prove that it holds its key, so a process that was down for longer than their lifetime recovers
+unaided. The renewal time is jittered per subject, so that capabilities issued together are not renewed together.
 """
 
 from __future__ import annotations
@@ -22,7 +21,7 @@ _DEADLINE_NS = 5 * SECOND
 
 
 class Renewals:
-    """All renewals of a simulation that ends at ``until_ns``: later ones are not planned."""
+    """All renewals of a simulation that ends at ``until_ns``; later ones are not scheduled."""
 
     def __init__(
         self,
@@ -42,7 +41,7 @@ class Renewals:
         self._holders: list[tuple[Endpoint, Credential]] = []
 
     def hold(self, holder: Holder) -> None:
-        """A process begins to use a credential."""
+        """Register a process that starts to use a credential."""
         assert isinstance(holder, Endpoint), "only endpoints speak"
         if isinstance(holder.credential, Credential):
             Renewal(self, holder, holder.credential).arm()
@@ -50,7 +49,7 @@ class Renewals:
                 self._holders.append((holder, holder.credential))
 
     def tell_due(self) -> None:
-        """Publish for checkers which living processes are late with their renewal."""
+        """Emit, for checkers, which live processes are overdue with their renewal."""
         self._holders = [one for one in self._holders if one[0].alive]
         retry_ns = self.deadline_ns + self.pause_ns
         for endpoint, credential in self._holders:
@@ -67,14 +66,14 @@ class Renewal:
         self._all = renewals
         self._endpoint = endpoint
         self._credential = credential
-        # The renewal of the credential whose capabilities it shows.
+        # The credential's renewal count when this process last took its capabilities.
         self._seen = credential.renewals
         self._caller: ServiceCaller | None = None
 
     def arm(self) -> None:
-        """Plan the next renewal."""
+        """Schedule the next renewal."""
         config, sim = self._all.config, self._all.sim
-        # Up to as long again before the last moment that is early enough, but not before half of the lifetime.
+        # Jitter: up to ``renew_before`` ahead of the renewal deadline, but at most half of the time until that deadline.
         early_ns = min(config.renew_before, (config.lifetime - config.renew_before) // 2)
         latest_ns = self._credential.expires_ns - config.renew_before
         if latest_ns - early_ns > self._all.until_ns:

@@ -1,9 +1,9 @@
-"""The authority: the service that issues capabilities, changes keys and revokes (``nuwa://cell/zhongkui``).
+"""The authority: the service that issues and revokes capabilities and rotates keys (``nuwa://cell/zhongkui``).
 
-Its processes elect a leader through Nuwa, and the leader serves. The durable state is one file in Nuwa, written only
-under the version that was read, so that a deposed server cannot change it. A change is made when Nuwa has it; then the
-authority sends it to every machine until each has answered. A subject that has answered a connection's challenge gets its
-own capabilities again, unless it is barred.
+Its processes elect a leader through Nuwa, and the leader serves. The durable state is one file in Nuwa, written by
+compare-and-swap on its version, so that a deposed server cannot change it. A change is committed when Nuwa has stored it;
+the authority then pushes it to every machine until each has replied. An authenticated subject can renew its own
+capabilities, unless it is barred.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self._issuing = issuing
         self._config = config
         self._everybody = everybody
-        # The servers of its own machine know a new key at once: they could not judge what it has just signed otherwise.
+        # The servers on its own machine learn a new key at once; otherwise they could not verify what it has just signed.
         self._learn = learn
         self._is_changing = False
         self.serve(Renew, self._renew, NEEDS[Renew])
@@ -73,7 +73,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         if self._sim.now:
             self._file.read(self._read)
         else:
-            # The file has been as it is since before time 0.
+            # The file is unchanged since before time 0.
             self.term = AuthorityState(self._issuing.keyring, self._issuing.revocations)
 
     def _read(self, answer: Answer) -> None:
@@ -82,7 +82,7 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         self.term = from_bytes(answer.value)
         self.announce()
         if self.term.version:
-            # The leader before may have died before it had told every machine.
+            # The previous leader may have died before it had notified every machine.
             self._publish(self.term)
 
     # Requests
@@ -150,10 +150,10 @@ class AuthorityServer(ElectedServer[AuthorityState]):
         tell(is_kept=False)
         self._file.write(to_bytes(after), written)
 
-    # News
+    # Key and revocation updates
 
     def _publish(self, state: AuthorityState) -> None:
-        """Send the state to every machine until it answers. A newer version is sent when it is made."""
+        """Push the state to every machine until it replies or a newer version supersedes it."""
         self._learn(self.machine.name, state.keyring, state.revocations)
         for machine in self._everybody:
             send_until_answered(

@@ -18,11 +18,11 @@ class AuthorityState:
 
     @property
     def version(self) -> int:
-        """Version of the state: it grows with each change that machines must hear of."""
+        """Version of the state: it grows with each change that machines must receive."""
         return self.keyring.version + self.revocations.version
 
     def revoked(self, subject: str, serial: str, bar: bool) -> AuthorityState:
-        """The state after everything of a subject, or one capability, was revoked."""
+        """The state after revoking all capabilities of a subject, or a single one."""
         revocations = self.revocations
         if subject:
             revocations = revocations.raised(subject)
@@ -32,7 +32,7 @@ class AuthorityState:
         return replace(self, revocations=revocations, barred=barred)
 
     def rotated(self, key_id: str, public: bytes, now_ns: int, overlap_ns: int) -> AuthorityState:
-        """The state after another key has taken over."""
+        """The state after a key rotation."""
         return replace(self, keyring=self.keyring.rotated(key_id, public, now_ns, overlap_ns))
 
 

@@ -1,10 +1,10 @@
-"""The trust agent of a machine: receives keys and revocations, by which all servers of the machine judge capabilities.
+"""The trust agent of a machine: receives the keys and revocations by which its servers verify capabilities.
 
-The authority sends it every change. The agent also asks by itself: when it starts, because the authority does not repeat
-for ever what it sent while the machine was down; and when a server of its machine is shown an unknown key. A machine that
-missed a new key would otherwise refuse the next news, which the authority sends with a capability signed by that key.
-Such a machine also refuses Nuwa's notice of a new authority, so an agent that gets no answer by name asks each server.
-What the agent knew before a restart is on its disk.
+The authority pushes every change. The agent also pulls: at start, because the authority does not retry for ever while the
+machine is down; and when a local server is shown an unknown key. A machine that missed a new key would otherwise reject
+the next update, which comes with a capability signed by that key. Such a machine also rejects Nuwa's notification of a
+new authority, so an agent that gets no reply by service name queries each server. The agent's state survives a restart on
+its disk.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ NEWS_PORT = 5301
 AUTHORITY = "nuwa://cell/zhongkui"
 _DEADLINE_NS = 5 * SECOND
 _AGAIN_NS = 30 * SECOND
-#: An agent asks about unknown keys at most so often: a stranger's key is unknown too.
+#: Minimum interval between queries about unknown keys: an attacker's key is unknown too.
 _LOOK_EVERY_NS = SECOND
 
 
@@ -62,10 +62,11 @@ class NewsAgent:
             send_until_answered(self.process.owner, self._ask, _AGAIN_NS, self._heard)
 
     def _look(self) -> None:
-        """A server was shown an unknown key: there may be a new key of which this machine has not heard."""
+        """Query the authority after a server was shown an unknown key: this machine may have missed a rotation."""
         if self.process.alive and self._sim.now - self._looked_ns >= _LOOK_EVERY_NS:
             self._looked_ns = self._sim.now
-            # Later, since that server is just refusing the key. The next unknown key repeats a call that fails.
+            # Deferred, since that server is in the middle of rejecting the key. A failed call is retried at the next
+            # unknown key.
             self.process.owner.call_later(0, self._ask, self._heard, self._ask_each)
 
     def _ask_each(self, _: CallError) -> None:

@@ -41,5 +41,5 @@ class AuthorityCell:
             context.host(agent.process.daemon)
 
     def resolver(self, machine: Machine) -> NameResolver:
-        """The services that a machine knows."""
+        """The name resolver of a machine."""
         return self._nuwa.agent(machine).resolver

@@ -1,7 +1,7 @@
 """All oracles of one run: they subscribe to its facts and do not change it.
 
-The invariants stop the run at the first violation. At the end of the run they judge what can be judged only then, and
-the histories of clients are checked against reference models.
+The invariants stop the run at the first violation. At the end of the run they do their final checks, and the histories of
+clients are checked against reference models.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Checker:
         self._probes = Probes(facts, parts)
         for invariant in self.invariants:
             invariant.is_judging = self._wanted is None or invariant.is_among(self._wanted)
-            # The end of a run must not depend on which invariants judge: so a failure that is shrunk keeps its time.
+            # The end of a run must not depend on which invariants are enabled, so that a shrunk failure keeps its time.
             is_awaited = config.end_early is not None and invariant.when == "liveness"
             if not invariant.is_judging and not invariant.is_built_on and not is_awaited:
                 continue
@@ -37,7 +37,7 @@ class Checker:
 
     @contextmanager
     def watching(self, now: Callable[[], int]) -> Iterator[None]:
-        """Guards the host's clock and chance while the block runs (:mod:`.determinism_guard`)."""
+        """Guards the host's clock and randomness while the block runs (:mod:`.determinism_guard`)."""
         with ExitStack() as guards:
             for invariant in self.invariants:
                 if isinstance(invariant, PortsOnly):
@@ -51,23 +51,23 @@ class Checker:
                 invariant.at_end(now_ns)
 
     def settled(self, now_ns: int) -> bool:
-        """Whether no invariant needs the run to go on."""
+        """Whether no invariant needs the run to continue."""
         return all(invariant.settled(now_ns) for invariant in self.invariants)
 
     @property
     def evaluated(self) -> Mapping[str, int]:
-        """How often each invariant had something to judge; without those that need not have had anything."""
+        """Number of evaluations of each enabled invariant; optional ones that were never evaluated are omitted."""
         judging = [invariant for invariant in self.invariants if invariant.is_judging]
         return {one.id: one.evaluated for one in judging if one.evaluated or self._must_judge(one)}
 
     def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
-        """As :attr:`evaluated`; also without those that have nothing to judge where only these faults are drawn."""
+        """As :attr:`evaluated`; also omits unevaluated invariants that none of these fault kinds can trigger."""
         idle = [one.id for one in self.invariants if one.after_faults and set(one.after_faults).isdisjoint(fault_kinds)]
         return {name: count for name, count in self.evaluated.items() if count or name not in idle}
 
     @property
     def applicable(self) -> Mapping[str, int]:
-        """How often each invariant had something to judge; with those that need not have had anything."""
+        """Number of evaluations of each enabled invariant, optional ones included."""
         return {one.id: one.evaluated for one in self.invariants if one.is_judging}
 
     def _must_judge(self, invariant: Invariant) -> bool:

@@ -1,4 +1,4 @@
-"""Linearizability of the histories of clients, judged at the end of the run."""
+"""Linearizability of client histories, checked at the end of the run."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class Linearizable(Invariant, ABC):
         """The operation's result."""
 
     def at_end(self, now_ns: int) -> None:
-        """Judge each key."""
+        """Check each key."""
         for verdict in check_all(self.history, lambda _: self.model()):
             self.evaluated += 1
             if verdict.legal:

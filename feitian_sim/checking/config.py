@@ -65,7 +65,7 @@ class LivenessConfig(StrictModel):
 
 
 class EndEarlyConfig(StrictModel):
-    """When a run may end early in the second phase, because all invariants have been judged."""
+    """When a run may end early in the second phase, because all invariants have been evaluated."""
 
     quiet: Duration = Field(
         gt=0,

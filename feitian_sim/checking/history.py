@@ -1,11 +1,11 @@
 """Histories of clients: operations, each with the time of its call and of its return.
 
 An operation ends in one of three ways (Jepsen's ``ok``, ``fail`` and ``info``). ``ok``: it took effect once, between its
-call and its return, and returned its result; a refusal of the service ("no-node") is such a result. ``fail``: it
+call and its return, and returned its result; an error code of the service ("no-node") is such a result. ``fail``: it
 certainly had no effect. ``unknown``: a timeout or a broken connection; it may have taken effect at any time after its
 call, even after the client gave up, or never. An operation without an end is unknown.
 
-A history is split into parts that are judged separately, since linearizability is local (Herlihy and Wing,
+A history is split into parts that are checked separately, since linearizability is local (Herlihy and Wing,
 "Linearizability: a correctness condition for concurrent objects", TOPLAS 1990). Each key is a part. Keys that an
 operation ``multi`` touches together are in one part.
 """
@@ -71,14 +71,14 @@ class Operation:
 
 
 class Group(NamedTuple):
-    """Keys that are judged together, in order of their first use, and their operations in order of call."""
+    """Keys that are checked together, in order of their first use, and their operations in order of call."""
 
     keys: tuple[str, ...]
     operations: tuple[Operation, ...]
 
     @property
     def name(self) -> str:
-        """The keys in words."""
+        """The keys, formatted for display."""
         return " + ".join(self.keys)
 
 
@@ -123,10 +123,10 @@ class History:
         operation.returned_ns = now
 
     def groups(self) -> list[Group]:
-        """The parts that are judged separately, in order of first use."""
+        """The parts that are checked separately, in order of first use."""
         joined = _Joined()
         for operation in self.operations:
-            # An operation without effect joins no keys: smaller groups are judged faster.
+            # An operation without effect joins no keys: smaller groups are checked faster.
             parts = operation.parts[:1] if operation.outcome == "fail" else operation.parts
             for part in parts:
                 joined.join(parts[0].key, part.key)

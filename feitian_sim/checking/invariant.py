@@ -1,7 +1,7 @@
 """Invariants: small named classes that watch facts and know nothing of the code that emits them.
 
-An invariant marks its handlers with the kinds of facts that they take (:func:`on`). It counts how often it had something
-to judge, since an invariant that never had proves nothing. It reports a violation with :meth:`Invariant.broken`.
+An invariant marks its handlers with the kinds of facts that they take (:func:`on`). It counts its evaluations, since an
+invariant that was never evaluated proves nothing. It reports a violation with :meth:`Invariant.broken`.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from typing import Any, ClassVar, Literal, TypeVar
 
 from feitian_sim.kernel import InvariantError
 
-#: When an invariant is judged: during the run, at its end, or after the core was healed.
+#: When an invariant is evaluated: during the run, at its end, or after the core was healed.
 When = Literal["always", "end", "liveness"]
 #: Handles a fact: its time in nanoseconds, and the fact.
 Handler = Callable[[int, Any], None]
@@ -44,7 +44,7 @@ class InvariantViolated(InvariantError):
     """Ends the run at the first violation."""
 
     def __init__(self, violation: Violation) -> None:
-        # SimPy raises the failure of a process anew from its arguments.
+        # SimPy re-creates a process's exception from its arguments.
         super().__init__(violation)
         self.violation = violation
         self.add_note(f"{violation.invariant}: {violation.claim}")
@@ -64,15 +64,15 @@ class Invariant:
     #: The property, in a sentence.
     claim: ClassVar[str]
     when: ClassVar[When] = "always"
-    #: Parts and loads of a scenario. Without any of them there is nothing to judge; empty: there always is.
+    #: Parts and loads of a scenario, one of which is needed for the invariant to apply; empty: it always applies.
     needs: ClassVar[tuple[str, ...]] = ()
-    #: With any of these there is certainly something to judge; empty: as ``needs``.
+    #: With any of these it is certain to be evaluated; empty: as ``needs``.
     surely_with: ClassVar[tuple[str, ...]] = ()
-    #: Kinds of faults, of which a check must draw one for there to be something to judge; empty: none is needed.
+    #: Fault kinds, one of which a check must draw for it to be evaluated; empty: none is needed.
     after_faults: ClassVar[tuple[str, ...]] = ()
     #: What to change in a scenario in which it is never evaluated; empty: :meth:`advice` derives it from ``needs``.
     remedy: ClassVar[str] = ""
-    #: Whether other invariants use its state: then it handles facts even if it is not asked to judge.
+    #: Whether other invariants use its state: then it handles facts even if it is not enabled.
     is_built_on: ClassVar[bool] = False
     #: The name of the method that handles each kind of fact; built once per class.
     _handlers: ClassVar[Mapping[str, str]] = {}
@@ -86,7 +86,7 @@ class Invariant:
         cls._handlers = {**cls._handlers, **own}
 
     def __init__(self) -> None:
-        #: How often it had something to judge.
+        #: Number of evaluations.
         self.evaluated = 0
         #: Whether it may stop a run.
         self.is_judging = True
@@ -109,7 +109,7 @@ class Invariant:
         return f"more work{of} must happen within the run: it judges the facts {', '.join(self.hears())}"
 
     def at_end(self, now_ns: int) -> None:
-        """Judge what can be judged only when the run is over."""
+        """Do the checks that are possible only at the end of the run."""
 
     def settled(self, now_ns: int) -> bool:
         """Whether a run whose core was healed may end early, as far as this invariant is concerned.
@@ -119,7 +119,7 @@ class Invariant:
         return self.when != "liveness"
 
     def broken(self, now_ns: int, text: str) -> None:
-        """Report that it does not hold. Raises InvariantViolated."""
+        """Report a violation. Raises InvariantViolated."""
         if not self.is_judging:
             return
         raise InvariantViolated(Violation(self.id, self.name, self.claim, now_ns, text))

@@ -1,23 +1,23 @@
 """Linearizability checker: searches for an order of the operations that explains all results.
 
 A history is linearizable when its operations can be put into one order in which each takes effect between its call and
-its return and each result is the one that a sequential model gives (Herlihy and Wing, TOPLAS 1990). The search is that
-of Wing and Gong ("Testing and verifying concurrent objects", JPDC 1993): among the operations called before the first
-return that is still ahead, one that the model allows comes next; if there is none, the search goes back to the last
-choice. Lowe's cache ("Testing for linearizability", Concurrency and Computation 2017) makes it fast enough: the same
-set of ordered operations with the same state is searched only once. As in Porcupine (Athalye, 2017), calls and returns
-are a doubly linked list by time. Ordered operations are taken out of it, and put back when the search goes back.
+its return and each result is the one that a sequential model gives (Herlihy and Wing, TOPLAS 1990). The search is that of
+Wing and Gong ("Testing and verifying concurrent objects", JPDC 1993): among the operations called before the first return
+that is still ahead, one that the model allows comes next; if there is none, the search backtracks to the last choice.
+Lowe's cache ("Testing for linearizability", Concurrency and Computation 2017) makes it fast enough: the same set of
+ordered operations with the same state is searched only once. As in Porcupine (Athalye, 2017), calls and returns are a
+doubly linked list by time. Ordered operations are unlinked, and relinked on backtracking.
 
 Four optimisations do not change any verdict:
 
-* An operation that does not change the state (a read, a refusal) is ordered as soon as it is legal, and is no choice to
-  go back to: if it could come later, it can come now.
+* An operation that does not change the state (a read, a rejected request) is ordered as soon as it is legal, and is no
+  backtracking point: if it could come later, it can come now.
 * An operation of unknown outcome has no return, so it never has to come next. It is tried only when no other is legal,
   and only if it changes the state: otherwise the history is explained as well without it.
 * Of two equal unknown operations (two deletes of a path), the one called first comes first. A search that failed with
   some unknown operations used also fails with more of them used.
-* The set of ordered operations is a bit mask above the first one in order of call that is not in it, so its size is
-  that of the concurrency and not of the history.
+* The set of ordered operations is a bit mask above the first one in order of call that is not in it, so its size is that
+  of the concurrency and not of the history.
 
 At the same instant calls come before returns, so operations of two clients that meet in one nanosecond are concurrent. A
 client's own call after its return at that instant comes after it.
@@ -42,7 +42,7 @@ from feitian_sim.checking.history import MULTI, UNKNOWN, Group, History, Operati
 from feitian_sim.checking.models import Deterministic, Model, Refusal, Register, State, Together
 from feitian_sim.checking.register_zones import first_failure, spans_of
 
-#: Default budget of a search, in steps of the model: some seconds of processor time.
+#: Default budget of a search, in steps of the model: some seconds of CPU time.
 BUDGET_STEPS = 2_000_000
 
 
@@ -150,7 +150,7 @@ def _judge(entries: list[_Entry], model: Model, budget_steps: int) -> Verdict:
 
 
 class _Move(NamedTuple):
-    """An operation that was ordered, and the state to restore when the search goes back."""
+    """An operation that was ordered, and the state to restore on backtracking."""
 
     #: A place in the list for a known operation, a number from ``_Search.maybes`` on for an unknown one.
     place: int
@@ -228,7 +228,7 @@ class _Search:
                 return self._failure("illegal")
 
     def _is_fresh(self) -> bool:
-        """Whether this was not tried before with the same unknown operations used, or with fewer."""
+        """Whether this search state was not yet tried with the same unknown operations, or a subset of them."""
         happened = self.happened
         tried = self.seen.setdefault((self.first, self.mask, self.state), [])
         if any(less & happened == less for less in tried):
@@ -316,7 +316,7 @@ class _Search:
             previous[following[entry]] = previous[entry]
         self.state = after
         self.mask |= 1 << place - self.first
-        # The mask begins anew above the ones at its end.
+        # Shift the trailing ones out of the mask.
         ones = (~self.mask & self.mask + 1).bit_length() - 1
         self.first += ones
         self.mask >>= ones

@@ -1,7 +1,7 @@
 """Liveness invariants: once the core is healed, everything works again within a bound.
 
-Everything outside of the core stays as it is. Where the disks of too many members are lost, no protocol could recover.
-That is judged here by what happened to the disks, independently of the protocol, and nothing is demanded then.
+Everything outside the core stays as it is. If too many members lose their disks, no protocol could recover. This is
+determined from the disk losses, independently of the protocol, and nothing is required then.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class Recoverable(KnowsMembers):
         return next(filter(None, self._outside.values()), "")
 
     def settled(self, now_ns: int) -> bool:
-        """It never needs the run to go on."""
+        """It never needs the run to continue."""
         return True
 
 
@@ -59,7 +59,7 @@ class AnsweredAgain(Invariant):
     """Base class: with a healthy core, every operation in the history of a service ends, and its effect is known."""
 
     when: ClassVar[When] = "liveness"
-    #: The service whose histories it judges.
+    #: The service whose histories it checks.
     service: ClassVar[str]
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
@@ -96,11 +96,11 @@ class AnsweredAgain(Invariant):
             self.broken(now_ns, f"{text}: {fact.result}")
 
     def settled(self, now_ns: int) -> bool:
-        """An operation begun in the healthy core has succeeded, and none is open."""
+        """Whether an operation started in the healthy core has succeeded, and none is open."""
         return self._is_served and not self._open
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the open operations: those open for longer than the bound are stuck."""
+        """Check the open operations: those open for longer than the bound are stuck."""
         for (client, _), (begun_ns, asked) in self._open.items():
             since_ns = max(begun_ns, self._from_ns - self._bound_ns)
             if now_ns - since_ns < self._bound_ns:

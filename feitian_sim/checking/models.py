@@ -28,7 +28,7 @@ State = Hashable
 
 
 class Refusal(Enum):
-    """Why a service refused an operation; by value: ``Refusal("no-node")``."""
+    """The error code with which a service rejected an operation; by value: ``Refusal("no-node")``."""
 
     NO_NODE = "no-node"
     EXISTS = "exists"
@@ -56,7 +56,7 @@ class Model(Protocol):
         ...
 
     def observes(self, op: str, result: object) -> bool:
-        """Whether the operation, if it gave this result, leaves every state as it is: a read, a refused change.
+        """Whether the operation, with this result, leaves every state unchanged: a read or a rejected write.
 
         The checker may then order it as soon as it is legal. False is always safe.
         """
@@ -83,7 +83,7 @@ class Deterministic(ABC):
         return result is UNKNOWN or result == right, after
 
     def observes(self, op: str, result: object) -> bool:
-        """Reads and refusals change nothing."""
+        """Reads and rejected operations change nothing."""
         return op in self.reads or isinstance(result, Refusal)
 
 
@@ -187,7 +187,7 @@ class Together(Deterministic):
         return tuple(model.initial() for model in self._models.values())
 
     def apply(self, state: tuple[State, ...], op: str, argument: tuple[Part, ...]) -> tuple[object, State]:
-        """The results of all parts, applied one after the other; or only the first refusal, and no change."""
+        """The results of all parts, applied in order; or only the first error code, and no change."""
         results: list[object] = []
         after = list(state)
         for key, part, detail in argument:
@@ -215,7 +215,7 @@ class Together(Deterministic):
         return True, tuple(after)
 
     def _refuses(self, state: tuple[State, ...], argument: tuple[Part, ...], refusal: Refusal) -> bool:
-        """Whether a part may return this refusal after the parts before it have succeeded."""
+        """Whether a part may return this error code after the parts before it have succeeded."""
         after = list(state)
         for key, part, detail in argument:
             place = self._places[key]

@@ -43,7 +43,7 @@ def _always(_: Any) -> bool:
 
 
 class _Seen:
-    """Whether a fact with the same key was there before."""
+    """Whether a fact with the same key was seen before."""
 
     def __init__(self, key: Callable[[Any], Any]) -> None:
         self._key = key
@@ -76,7 +76,7 @@ class _Duel:
 
 
 class _Changes:
-    """Elections, and operations that began before the last one."""
+    """Tracks elections, and the operations that started before the last one."""
 
     def __init__(self) -> None:
         self._elections = 0
@@ -99,7 +99,7 @@ class _Changes:
         return self._watches.pop((fact.owner, fact.number), self._elections) < self._elections
 
     def invoked(self, fact: Any) -> bool:
-        """An operation began."""
+        """An operation started."""
         if fact.op == "fresh":
             self._reads[fact.client, fact.number] = self._elections
         elif fact.op in _WRITES:
@@ -146,7 +146,7 @@ class _Writers:
 
 
 class _Owners:
-    """The client that each file with one writer has had last; ``owner_of`` finds it in a fact."""
+    """The last owner of each single-writer file; ``owner_of`` extracts it from a fact."""
 
     def __init__(self, owner_of: Callable[[Any], str]) -> None:
         self._owner_of = owner_of
@@ -161,13 +161,13 @@ class _Owners:
 
 
 class _Orders:
-    """The orders that Tubos have taken for each worker."""
+    """The commands that Tubos have accepted for each worker."""
 
     def __init__(self) -> None:
         self._began_with_stop: dict[tuple[str, str, int], bool] = {}
 
     def is_overtaken(self, fact: Any) -> bool:
-        """Whether it is the order to start a worker whose first order was to stop it."""
+        """Whether this is a start command for a worker whose first command was a stop."""
         return self._began_with_stop.setdefault((fact.machine, fact.app, fact.worker), fact.to_stop) and not fact.to_stop
 
 

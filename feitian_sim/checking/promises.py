@@ -1,8 +1,8 @@
-"""Promises: the base of liveness invariants that are judged at inspections, and the health of the core.
+"""Base class of liveness ("eventually") invariants evaluated at inspections, and the health of the core.
 
-At each inspection an invariant lists what it still waits for. A promise is broken when it was open at every inspection
-for the whole bound. So a process that restarts, or a partition that moves, raises no alarm. Work that takes long has its
-progress in its key: each step begins a new promise.
+At each inspection an invariant lists its pending conditions. A condition is violated when it was pending at every
+inspection for the whole bound. So a process that restarts, or a partition that moves, raises no alarm. Long-running work
+has its progress in its key: each step starts a new condition.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.checking.liveness import Recoverable
 
 
 class Open(NamedTuple):
-    """An open promise. ``grace_ns``: the time beyond the bound that the timers of its mechanism may take."""
+    """A pending condition. ``grace_ns``: the time beyond the bound that the timers of its mechanism may take."""
 
     key: Hashable
     text: str
@@ -81,19 +81,19 @@ class Core(Invariant):
         return all(self.running(role) for role in roles if role in self.roles)
 
     def has_racks(self, count: int) -> bool:
-        """Whether chunk servers of the core run in so many racks."""
+        """Whether chunk servers of the core run in at least ``count`` racks."""
         return len({one.partition("/")[0] for one in self.running("pangu.chunkserver")}) >= count
 
     @property
     def is_healthy(self) -> bool:
-        """Whether a majority of each replicated log runs in the core, with its disks. Otherwise nothing is promised."""
+        """Whether a majority of each replicated log runs in the core, with its disks; liveness requires this."""
         quorums = [one for one in self.roles.values() if one.is_quorum]
         have_majorities = all(2 * len(self.running(one.role)) > len(one.installed.split()) for one in quorums)
         return have_majorities and not self._recoverable.why_not()
 
 
 class Promises(Invariant, ABC):
-    """A liveness invariant whose promises may not stay open for the bound."""
+    """A liveness invariant whose conditions must not stay pending for the whole bound."""
 
     when: ClassVar[When] = "liveness"
 
@@ -105,10 +105,10 @@ class Promises(Invariant, ABC):
 
     @abstractmethod
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The promises that are open now. Counts in ``evaluated`` what it has looked at."""
+        """The conditions that are pending now. Adds the items that it checked to ``evaluated``."""
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
-        """A promise has been open for too long."""
+        """Report a condition that has been pending for too long."""
         self.broken(now_ns, text)
 
     @on("run.inspected")
@@ -122,5 +122,5 @@ class Promises(Invariant, ABC):
                 self.overdue(now_ns, promise, f"{promise.text}, for {(now_ns - since_ns) / 1e9:.1f} s in a healthy core")
 
     def settled(self, now_ns: int) -> bool:
-        """At the last inspection no promise was open that could be overdue before the end of the scenario."""
+        """Whether, at the last inspection, no pending condition could become overdue before the scenario ends."""
         return self._is_settled

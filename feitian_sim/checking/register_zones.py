@@ -1,11 +1,11 @@
-"""A register whose written values are all different: judged in n log n, by zones.
+"""Linearizability of a register whose written values are all different, checked in n log n by zones.
 
 If each value is written once, each read identifies its write, and the operations of a value must be adjacent in any order
 that explains them. Gibbons and Korach ("Testing shared memories", SIAM Journal on Computing 1997) derived the condition.
 The zone of a value lies between the first return and the last call among its operations. It is *forward* if that return
 comes before that call: then the register held the value throughout. Otherwise it is *backward*, and the register may have
-held the value for a moment anywhere in it. The history is linearizable if and only if no value is read
-before its write is called, no two forward zones overlap and no forward zone contains a backward one.
+held the value for a moment anywhere in it. The history is linearizable if and only if no value is read before its write
+is called, no two forward zones overlap and no forward zone contains a backward one.
 
 A search of all orders may need millions of steps for this, if writes return no versions and no order fits.
 """

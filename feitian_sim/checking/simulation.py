@@ -38,7 +38,7 @@ class TimeGoesOn(Invariant):
 
     @on("kernel.time_stood_still")
     def _stood(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
-        # Also where only other invariants are asked for: the run could not reach them.
+        # Enabled even if only other invariants are selected: the run could not reach them.
         self.is_judging = True
         self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not go on")
 
@@ -103,7 +103,7 @@ class EverythingEnds(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # Whether there was somebody to answer, by operation.
+        # By operation: whether a server was available to answer it.
         self._open: dict[tuple[str, int], bool] = {}
         self._is_faulty = False
         self._has_pangu = False

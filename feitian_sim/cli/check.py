@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 _DEFAULT = Path("scenarios/check/platform.yaml")
 #: Number of failing seeds that are shrunk; the others are only named.
 _SHRUNK = 3
-#: Most faults, events and situations that are printed in one list.
+#: Maximum number of faults, events or situations printed in one list.
 _LINES = 8
 
 
@@ -40,7 +40,7 @@ class _Checked:
 
     @property
     def failed(self) -> bool:
-        """Whether an invariant was violated, was never judged in many seeds, or a seed was not repeatable."""
+        """Whether an invariant was violated or never evaluated in many seeds, or a seed was not repeatable."""
         return bool(self.found.failed or self.leaks or _unjudged(self.found))
 
 
@@ -91,7 +91,7 @@ def check_command(
     from feitian_sim.experiments.results.store import probe, refusing
     from feitian_sim.scenario import load
 
-    # All is checked now, and not when a search of hours has come to a wrong file, or has found a failure to write.
+    # Validate everything up front, not hours into a search, at a bad file or when a failure is to be written.
     arenas = [Arena(load(file, overrides), profile) for file in _scenarios(files or (_DEFAULT,))]
     for arena in arenas:
         for warning in arena.loaded.warnings:
@@ -243,7 +243,7 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
         click.echo(f"note: {arena.note}")
     for leak in leaks:
         click.echo(f"not repeatable: {leak}")
-    # A violation ends its run, so much is not judged for that reason alone.
+    # A violation ends its run, so many invariants go unevaluated for that reason alone.
     is_cut_short = len(found.failed) * 2 > found.seeds
     for name, (claim, remedy) in remedies(arena, () if is_cut_short else found.unjudged).items():
         click.echo(f"never judged: {name}: {claim}")

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from feitian_sim.experiments.studies.comparison import Comparison
     from feitian_sim.experiments.studies.comparison_table import TableCell, TableRow
 
-#: The screen that the result should fit on.
+#: Size of the screen that the result should fit on.
 _LINES, _COLUMNS = 30, 100
 #: Labels of rows are wrapped, but to no fewer characters than this.
 _MIN_LABEL_WIDTH = 30

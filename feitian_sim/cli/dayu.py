@@ -1,4 +1,4 @@
-"""``feitian dayu``: plans and carries out the rollouts of a scenario, automatically or step by step."""
+"""``feitian dayu``: plans and executes the rollouts of a scenario, automatically or step by step."""
 
 from __future__ import annotations
 
@@ -35,16 +35,16 @@ TRUST = {"plan": Trust.READ, "status": Trust.READ, "apply": Trust.NAMED, "rollba
 @click.group("dayu", short_help="Plan and carry out rollouts of new versions, also step by step.")
 @click.pass_context
 def dayu_command(ctx: click.Context) -> None:
-    """Plan and carry out the rollouts that the section `dayu` of a scenario orders.
+    """Plan and execute the rollouts that the section `dayu` of a scenario requests.
 
-    `feitian explain dayu` has its keys: releases, the care with which they are rolled out, and orders.
-    apply, rollback and serve execute the code that the scenario file names; plan and status do not.
+    `feitian explain dayu` has its keys: releases, the rollout strategy, and operator commands. apply, rollback and serve
+    execute the code that the scenario file names; plan and status do not.
     """
     ctx.with_resource(trusting(TRUST.get(ctx.invoked_subcommand or "", Trust.NONE)))
 
 
 def _of_scenario(command: Command) -> Command:
-    """The options that say which scenario it is."""
+    """The options that select the scenario."""
     for option in (
         click.option("--json", "as_json", is_flag=True, help="Print one JSON document."),
         click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces."),
@@ -72,9 +72,9 @@ def _of_run(command: Command) -> Command:
 @click.argument("file", type=click.Path(path_type=Path))
 @_of_scenario
 def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_json: bool) -> None:
-    """Show in which batches each order of FILE would be carried out, and how long that takes at least.
+    """Show the batches in which each rollout of FILE would be executed, and its minimum duration.
 
-    A rollout that Dayu would refuse is shown with its line, as by `feitian lint`.
+    A rollout that Dayu would reject is shown with its line, as by `feitian lint`.
     """
     from feitian_sim.experiments.rollouts.rollout import Source
     from feitian_sim.scenario.rollouts import planned
@@ -163,9 +163,9 @@ def apply_command(
 ) -> ExitCode:  # fmt: skip
     """Run FILE with its rollouts, and show their batches, gates and outcome beside the summary.
 
-    With --step the run stops at each gate and asks: go on, pause, roll back, or stop the rollout where it is. The rollout
-    can be left at any gate and taken up again by the same command. Each answer repeats the run up to its gate, and the
-    last run has the same digest as one that knew all answers.
+    With --step the run stops at each gate and prompts: continue, pause, roll back, or stop the rollout where it is. The
+    rollout can be left at any gate and resumed by the same command. Each answer repeats the run up to its gate, and the
+    last run has the same digest as a run given all answers in advance.
     """
     from feitian_sim.experiments.rollouts.rollout import Source, apply
 
@@ -189,7 +189,7 @@ def _asked() -> str:
 @_of_scenario
 @_output
 def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool) -> None:
-    """Show what the rollout folder of FILE, or DIR itself, has kept: rollouts, answers, and the open gate."""
+    """Show what is stored in the rollout folder of FILE, or in DIR: rollouts, answers, and the open gate."""
     from feitian_sim.experiments.rollouts.rollout import Source, kept_at
 
     source = Source(file, overrides, data, output)
@@ -208,8 +208,10 @@ def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, ou
 def rollback_command(
     file: Path, overrides: tuple[str, ...], data: Path | None, output: Path, as_json: bool, quiet: bool, no_figures: bool
 ) -> ExitCode:
-    """Answer the open gate of FILE with a rollback. If the run has ended, it goes on with an order for the versions
-    from before."""
+    """Answer the open gate of FILE with a rollback.
+
+    If the run has ended, it continues with a rollout of the previous versions.
+    """
     from feitian_sim.experiments.rollouts.rollout import Source, roll_back
 
     source = Source(file, overrides, data, output)
@@ -230,8 +232,8 @@ def serve_command(
 ) -> None:  # fmt: skip
     """Show the rollout of FILE at its open gate on a page, with buttons for the answers, until Ctrl-C.
 
-    Only this computer can reach the page, and it asks for the token that is printed here. The answers are kept in the
-    rollout folder, as those of `feitian dayu apply --step` are: the two can take turns.
+    Only this computer can reach the page, and it requires the token that is printed here. The answers are stored in the
+    rollout folder, as those of `feitian dayu apply --step` are: the two can be mixed.
     """
     from feitian_sim.cli.explore import open_in_browser
     from feitian_sim.experiments.results.signals import interruptible
@@ -323,7 +325,7 @@ def _print_rollout(found: Steered, source: Source) -> int:
 
 
 def _again(source: Source) -> str:
-    """The command that goes on with a rollout."""
+    """The command that continues a rollout."""
     if source.file.is_dir():
         return "feitian dayu apply FILE"
     given = ["-o", str(source.output)] if source.output != Path("results") else []
@@ -342,7 +344,7 @@ def _outcome(rollout: RolloutHistory) -> str:
 
 
 def _history_rows(rollout: RolloutHistory) -> Iterable[tuple[str, ...]]:
-    """Rows of a rollout, one for all batches of a role that went alike. Packages that arrived are left out."""
+    """Rows of a rollout, one for all batches of a role with the same outcome. Delivered packages are omitted."""
     from feitian_sim.dayu.plan import PACKAGE
     from feitian_sim.experiments.results.rollout_history import reached
 

@@ -11,7 +11,7 @@ from feitian_sim.cli.exit_codes import ExitCode
 from feitian_sim.cli.output import print_json, print_table, quantity
 from feitian_sim.cli.summary import shown_path
 
-#: The most variants that stand side by side; more get a table for each so many.
+#: Maximum number of variants side by side; more are split into several tables.
 _SIDE_BY_SIDE = 5
 
 
@@ -40,9 +40,9 @@ def durability_command(
     method: str | None, seed: int | None, runs: int | None, output: Path, data: Path | None, no_figures: bool,
     as_json: bool, quiet: bool,
 ) -> ExitCode:  # fmt: skip
-    """Follow the data of FILE through years of its faults, for every variant under the same failures.
+    """Simulate the data of FILE through years of its faults, for every variant under the same failures.
 
-    Losses are estimated by plain simulation, by counting and by failure biasing. A result is refused if its effective
+    Losses are estimated by plain simulation, by counting and by failure biasing. A result is rejected if its effective
     sample is below 100, or if the methods contradict each other. Intervals are of 95 %. The exit code is 1 when no
     variant reaches the target, 2 when no variant has an answer, and 4 when some have none.
     """
@@ -69,7 +69,7 @@ def _render(folder: Path) -> list[Path]:
 
 
 class _Steps:
-    """Tells the present step on stderr, at most every few seconds."""
+    """Prints the current step on stderr, at most every few seconds."""
 
     def __init__(self, quiet: bool) -> None:
         from time import monotonic

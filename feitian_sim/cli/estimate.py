@@ -1,4 +1,4 @@
-"""``feitian estimate``: predicts processor time and memory."""
+"""``feitian estimate``: predicts CPU time and memory."""
 
 from __future__ import annotations
 

@@ -11,7 +11,7 @@ class ExitCode(IntEnum):
     DONE = 0
     #: An expectation, an invariant or a validation did not hold.
     FAILED = 1
-    #: Wrong usage, refused input, or a problem of the environment (a folder that cannot be written, a full disk).
+    #: Wrong usage, rejected input, or a problem of the environment (a folder that cannot be written, a full disk).
     REFUSED = 2
     #: An internal error: a bug of this program.
     INTERNAL = 3

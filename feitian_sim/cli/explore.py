@@ -66,8 +66,8 @@ def explore_command(directory: Path, run: int, from_s: float, to_s: float, outpu
     It shows the racks of machines at any time of the run, the plots with the faults, the facts, and the story of each
     machine, chunk, job, partition, request and alarm. The key ? on the page lists its keys.
 
-    Disk use over time, processors and missing replicas of single machines are recorded by
-    feitian run FILE --set 'cluster.sample_machines=["*"]', which leaves the digest as it is.
+    Disk use over time, CPU use and missing replicas of single machines are recorded by feitian run FILE --set
+    'cluster.sample_machines=["*"]', which leaves the digest as it is.
     """
     from feitian_sim.cli.summary import shown_path
     from feitian_sim.report.console.page import write_page

@@ -137,9 +137,10 @@ def _version(ctx: click.Context, _: click.Parameter, wanted: bool) -> None:
 
 def main(arguments: list[str] | None = None) -> NoReturn:
     """Run the command and end the process with its exit code."""
-    # What a command makes is seldom part of a cycle; by default the collector takes a tenth of imports and figures.
+    # A command creates few reference cycles; at default thresholds the garbage collector takes a tenth of the time of
+    # imports and figures.
     gc.set_threshold(1_000_000, 20, 20)
-    # Nor need it search for cycles in a process that ends.
+    # Skip the search for cycles at process exit.
     atexit.register(gc.freeze)
     sys.exit(int(invoke(sys.argv[1:] if arguments is None else arguments)))
 

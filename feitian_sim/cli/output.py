@@ -10,7 +10,7 @@ from typing import Literal
 
 import click
 
-#: The most lines of a result, so that it fits on a screen.
+#: Maximum number of lines of a result, so that it fits on a screen.
 LINES_MOST = 25
 
 
@@ -20,7 +20,7 @@ def print_json(document: object) -> None:
 
 
 def one_for_json(directories: Sequence[object], as_json: bool) -> None:
-    """Refuse several folders with --json, which prints one document: a pattern may match more than expected."""
+    """Reject several folders with --json, which prints one document: a pattern may match more than expected."""
     if as_json and len(directories) > 1:
         raise click.UsageError(f"--json works with one folder, but {len(directories)} are given: name only one")
 

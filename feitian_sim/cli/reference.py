@@ -18,8 +18,10 @@ KINDS = ("scenarios", "faults", "policies", "workloads", "metrics", "figures", "
 @click.argument("kind", type=click.Choice(KINDS), metavar="|".join(KINDS))
 @click.option("--json", "as_json", is_flag=True, help="Print one JSON document.")
 def list_command(kind: str, as_json: bool) -> None:
-    """List all scenarios, faults, policies, workloads, metrics, figures that alarm rules can watch, or invariants;
-    `feitian explain NAME` explains each."""
+    """List all scenarios, faults, policies, workloads, metrics, figures (metrics for alarm rules) or invariants.
+
+    `feitian explain NAME` explains each.
+    """
     rows = _rows(kind)
     if as_json:
         print_json({"schema_version": 1, kind: [dict(zip(_columns(kind), row, strict=True)) for row in rows]})
@@ -62,7 +64,7 @@ def _rows(kind: str) -> list[tuple[str, ...]]:
 def _policies() -> list[tuple[str, ...]]:
     from feitian_sim.scenario.glossary import CHOICES
 
-    # Placement policies are asked for most often; the other kinds have their name in front.
+    # Placement policies are the most requested; the others are prefixed with their kind.
     called = {key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES}
     return [
         (called[key] + name, _first_line(one.__doc__)) for key, table in CHOICES.items() for name, one in table.items()

@@ -34,7 +34,7 @@ Lines = list[str]
 
 
 def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: bool = False) -> None:
-    """Print the answer; with the footer it takes at most ``max_lines`` lines unless ``everything`` is asked for."""
+    """Print the answer; with the footer it takes at most ``max_lines`` lines unless ``everything`` is set."""
     sections = {
         "question": [textwrap.wrap(done.answer.question, _WIDTH)],
         "verdict": _verdict(done),
@@ -47,7 +47,7 @@ def print_summary(done: Experiment, max_lines: int = MAX_LINES, *, everything: b
     if everything:
         sections["headlines"] = [_all_metrics(done)]
     else:
-        # The answers of queries are what a scenario without an incident asks about.
+        # In a scenario without an incident, the query answers are the main result.
         first = ["queries"] if done.answer.timeline else []
         order = [*first, "verdict", "headlines", "incident", "queries", "verdict"]
         order += [*["headlines"] * len(sections["headlines"]), "loads", "incident"]

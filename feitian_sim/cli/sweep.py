@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 #: Number of metrics in the printed table; the figure shows more, summary.csv has all.
 _COLUMNS = 4
-#: The most points that are named for one missed expectation; --json and summary.json have all.
+#: Maximum number of points named for one missed expectation; --json and summary.json have all.
 _MAX_MISSES = 4
 _WIDTH = 100
 
@@ -217,7 +217,7 @@ def _document(done: Swept) -> dict[str, Any]:
 
 
 def _print(done: Swept) -> None:
-    """Print the question, where each expectation holds, and the first metrics that the scenario asks about."""
+    """Print the question, where each expectation holds, and the scenario's first metrics of interest."""
     from feitian_sim.experiments.results.summary import units_of
     from feitian_sim.experiments.studies.sweep import verdicts_of
     from feitian_sim.scenario.metrics import library

@@ -32,12 +32,11 @@ def why_command(
     directory: Path, request: str | None, job: str | None, chunk: str | None, fact: str | None, run: int,
     unfolded: bool, as_json: bool, quiet: bool,
 ) -> ExitCode:  # fmt: skip
-    """Repeat a run of the results folder DIR with its causes recorded, and print what led to one thing that happened.
+    """Repeat a run of the results folder DIR with its causes recorded, and print the causal chain of one event.
 
     The newest step comes first, the root last: a fault with its line in the scenario file, the arrival of a request, or
-    the start. Without an option it prints what can be asked about. A ROW is the number of a row in the table of a
-    kind of facts, DIR/runs/base/run=0000/facts/KIND.parquet, counted from 0: in Python the index of
-    feitian_sim.load(DIR).table(KIND).
+    the start. Without an option it prints example queries. A ROW is the number of a row in the table of a kind of facts,
+    DIR/runs/base/run=0000/facts/KIND.parquet, counted from 0: in Python the index of feitian_sim.load(DIR).table(KIND).
     """
     from feitian_sim.experiments.replay.why import why
     from feitian_sim.experiments.results.signals import interruptible

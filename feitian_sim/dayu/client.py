@@ -1,6 +1,6 @@
-"""The client of Dayu's masters: it finds the one that leads without any other service.
+"""The client of Dayu's masters: it finds the leader without any other service.
 
-It asks the master that led last, and follows the address that it gets. If there is none, it asks the next one.
+It calls the last known leader and follows its redirect. Without a redirect, it tries the next master.
 """
 
 from __future__ import annotations
@@ -26,9 +26,9 @@ class DayuClient:
         self._address = self._masters[0]
 
     def ask_leader(self, message: object, done: Callable[[Any], object], *, is_redirected: bool = False) -> None:
-        """Send an order or a question until the leader has answered it; ``done(reply)``.
+        """Send a command or query, retrying until the leader has answered it; ``done(reply)``.
 
-        Only one redirect in a row is followed without a pause: during an election, masters may name each other.
+        Only one redirect in a row is followed without a pause: during an election, masters may redirect to each other.
         """
 
         def replied(reply: Any) -> None:

@@ -1,4 +1,4 @@
-"""Dayu's part of the scenario: its servers, the releases, and how carefully they are rolled out."""
+"""Dayu's scenario configuration: its servers, the releases, and the rollout strategy."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ class PackageConfig(ReleaseConfig):
 
 
 class CareConfig(StrictModel):
-    """How carefully a new version is rolled out."""
+    """The rollout strategy: canary, batch size, soak times, and the reaction to alarms."""
 
     canary: int = Field(
         default=1,
@@ -89,7 +89,7 @@ class CareConfig(StrictModel):
 
 
 class UpgradeOrder(StrictModel):
-    """Orders other versions of some modules. An older version is as good as a newer one."""
+    """Command: roll out other versions of some modules. Downgrades are allowed."""
 
     kind: Literal["upgrade"]
     at: Duration = Field(description="When the operator gives the order, in time units; no default.")
@@ -99,7 +99,7 @@ class UpgradeOrder(StrictModel):
 
 
 class SteerOrder(StrictModel):
-    """Pauses, resumes, rolls back or stops the rollout that is under way."""
+    """Pauses, resumes, rolls back or stops the rollout in progress."""
 
     kind: Literal["pause", "resume", "rollback", "stop"]
     at: Duration = Field(description="When the operator gives the order, in time units; no default.")
@@ -154,7 +154,7 @@ class DayuConfig(StrictModel):
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The replicated log of the database.")
 
     def packages(self, modules: Iterable[str]) -> tuple[PackageConfig, ...]:
-        """The releases of these modules in the database, those of the beginning first."""
+        """The releases of these modules in the database, the initial ones first."""
         given = {(one.module, one.version): one for one in self.releases}
         first = {(module, self.version): PackageConfig(module=module, version=self.version) for module in modules}
         return tuple((first | given).values())

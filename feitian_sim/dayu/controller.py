@@ -1,8 +1,8 @@
-"""The controller: carries out the rollout in the database, as long as its master leads.
+"""The rollout controller: executes the rollout in the database while its master is the leader.
 
-It decides by the database alone, so the next controller goes on where this one ended. Each change is a command in the
-log before anybody is told of it. Every machine that lacks a version is told until it has it: one role after the other,
-and again and again when it does not answer. So machines that were away catch up when they return.
+It decides by the database alone, so after a failover the next controller resumes where this one ended. Each change is
+committed to the log before any machine is notified. Every outdated machine is reconciled until it has its versions: one
+role at a time, with retries when it does not answer. So machines that were offline catch up when they return.
 """
 
 from __future__ import annotations
@@ -39,11 +39,11 @@ from feitian_sim.runtime.server_process import ServerProcess
 from feitian_sim.shennong.messages import AlarmsFiring
 
 _ASK_NS = 2 * SECOND
-#: How often Shennong is asked for alarms while a batch runs its new version.
+#: How often Shennong is polled for alarms while a batch runs its new version.
 _ALARMS_NS = 10 * SECOND
-#: An installation is answered at its end. The node is asked anew after so long without an answer.
+#: Timeout of an install command, which is answered only at its end; then it is retried.
 _INSTALL_NS = HOUR
-#: Stands for the answer of a machine that gave none.
+#: Placeholder for the reply of a machine that did not answer.
 _SILENT = ProcessState(serves=False, leads=False)
 
 
@@ -53,7 +53,7 @@ class Log(Protocol):
     epoch: int
 
     def propose(self, command: Command, then: Callable[[str], object]) -> None:
-        """Write a command into the log; ``then(result)`` when it is carried out. Never, if another master leads."""
+        """Write a command to the log; ``then(result)`` once it is applied, or never if another master leads."""
         ...
 
 
@@ -76,20 +76,20 @@ class Controller:
         self._gate = gate
         self._config = config
         self._is_over = False
-        # Machines that are being told what to run.
+        # Machines that are being reconciled.
         self._told: dict[str, None] = {}
-        # Those that join, with what follows when they have all that they lack.
+        # Joining machines, each with the callback for when it is up to date.
         self._joining: dict[str, Callable[[], object]] = {}
         self._operators = operators
         self._moves = MachineMoves(database, operators, log.propose, self._equip, self._remove)
         self._turns = Turns(self._most_at_once)
-        # The batch that waits for a majority, so that it is said once.
+        # The batch that waits for a majority, so that the fact is emitted once.
         self._waits = (0, 0)
-        # The batch for which the next step has been begun, so that it is begun once.
+        # The batch and step last started, so that each step starts once.
         self._begun: tuple[int, int, str] | None = None
 
     def begin(self) -> None:
-        """Go on with what the controller before has left."""
+        """Resume the work of the previous controller."""
         for machine in self._database.waiting:
             self._tell(machine)
         self.look()
@@ -100,7 +100,7 @@ class Controller:
         self._moves.end()
 
     def look(self) -> None:
-        """Begin the next step of the rollout, if its time has come."""
+        """Reconcile: start the next step of the rollout, if it is due."""
         if self._is_over:
             return
         self._moves.look()
@@ -128,8 +128,11 @@ class Controller:
     # The next batch
 
     def _choose(self, rollout: Rollout) -> None:
-        """Order the batch. Of a group, the leader comes last. A server that does not serve comes first, but a canary is
-        a machine that answers and is in service."""
+        """Choose the machines of the batch and start it.
+
+        In a group, the leader comes last. A server that does not serve comes first, but a canary must answer and be in
+        service.
+        """
         batch, place, database = rollout.batch, rollout.place, self._database
         if batch.count == len(batch.machines):
             lost = tuple([name for name in batch.machines if batch.is_canary and not database.is_in_service(name)])
@@ -156,7 +159,7 @@ class Controller:
             self.look()
 
     def _ask_all(self, role: Role, then: Callable[[dict[str, ProcessState]], object]) -> None:
-        """Ask all machines of a role for its processes. One that does not answer does not serve."""
+        """Query all machines of a role for their process state. No reply counts as not serving."""
         states: dict[str, ProcessState] = {}
 
         def heard(machine: str, state: ProcessState) -> None:
@@ -189,15 +192,15 @@ class Controller:
 
         self._log.propose(OrderBatch(rollout.number, rollout.place, machines), ordered)
 
-    # Telling the machines
+    # Reconciling the machines
 
     def _equip(self, machine: str, done: Callable[[], object]) -> None:
-        """Bring the software of the cluster to a machine that joins."""
+        """Provision a joining machine with the software of the cluster."""
         self._joining[machine] = done
         self._tell(machine)
 
     def _remove(self, machine: str, role: str, done: Callable[[], object]) -> None:
-        """Remove the process of a role from a machine that has no place in it any more."""
+        """Remove a role's process from a machine that no longer has that role."""
         call = partial(self._process.endpoint.call, node_at(machine), Install(self._log.epoch, role, ""), _ASK_NS)
         send_until_answered(self._process.owner, call, self._config.retry, lambda _: done())
 
@@ -207,11 +210,11 @@ class Controller:
             self._tell_next(machine, self._sim.now)
 
     def _tell_next(self, machine: str, since_ns: int) -> None:
-        """Have a machine install the first thing that it lacks. ``since_ns``: when it answered last, or was told."""
+        """Install the next outdated role on a machine. ``since_ns``: its last reply, or the first attempt."""
         if self._is_over:
             return
         if self._database.is_off(machine) and machine not in self._joining:
-            # It is told when it joins. A batch may have waited for it alone.
+            # It is reconciled when it joins. A batch may have been waiting only for it.
             del self._told[machine]
             self.look()
             return
@@ -228,7 +231,7 @@ class Controller:
             silent_ns = self._sim.now - since_ns
             if silent_ns >= self._config.patience and machine not in self._database.away:
                 self._log.propose(NoteAway(machine, since_ns), lambda _: self.look())
-            # The longer a machine has been away, the less often it is asked.
+            # Backoff: the longer a machine has been offline, the less often it is retried.
             pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.patience)
             self._process.later(pause_ns, self._tell_next, machine, since_ns)
 
@@ -238,15 +241,15 @@ class Controller:
             else:
                 self._turns.take(role, machine, partial(self._may_stop, machine, role))
 
-        # Only a machine that answers gets a turn, since others wait for its end.
+        # Only a machine that answers takes a slot of the disruption budget, since others wait for that slot.
         self._ask_one(machine, role, answered, failed)
 
     def _stops_nothing(self, machine: str, role: str) -> bool:
-        """Whether nobody misses what is installed anew: a package, or a process that has not been there."""
+        """Whether the install causes no downtime: a package, or a role that is new on this machine."""
         return role.endswith(PACKAGE) or not self._database.installed(machine, role)
 
     def _may_stop(self, machine: str, name: str) -> None:
-        """Install on a machine whose turn it is. A group's server is stopped only when a majority serves without it."""
+        """Install on a machine that holds a slot. A group's server is stopped only if a majority serves without it."""
         if self._is_over:
             return
         role = self._database.role(name)
@@ -306,13 +309,13 @@ class Controller:
             install()
 
     def _end_turn(self, machine: str, role: str, pause_ns: int) -> None:
-        """Go on with what the machine lacks then."""
+        """Release the machine's slot, and continue with its next outdated role after a pause."""
         self._turns.end(role, machine)
         self._process.later(pause_ns, self._tell_next, machine, self._sim.now)
 
     @property
     def _serves_nobody(self) -> bool:
-        """Whether the platform is just being installed, so that nobody misses a process."""
+        """Whether this is the initial deployment, during which stopping a process affects no user."""
         rollout = self._database.rollout
         return rollout is not None and rollout.what == "deploy"
 
@@ -343,12 +346,12 @@ class Controller:
         return tuple([machine for machine in installed if database.is_in_service(machine)])
 
     def _goes_on_at(self, rollout: Rollout, place: int) -> bool:
-        """Whether the rollout is still at this batch, and not on its way back."""
+        """Whether the rollout is still at this batch and is not rolling back."""
         now = self._database.rollout
         return self._is_at(rollout, place) and now is not None and not now.back_because
 
     def _poll(self, rollout: Rollout, place: int, soak: Soak, reported: str) -> None:
-        """Poll throughout the soak, since an alarm may end early: few use a server that fails.
+        """Poll throughout the soak, since an alarm may clear early: a failing server gets little traffic.
 
         ``reported``: the reason of the last :class:`GateBlocked` of this gate.
         """
@@ -402,7 +405,7 @@ class Controller:
         self._decide(rollout, rollout.place, ", ".join(f"{machine}: {error}" for machine, error in rollout.failures))
 
     def _decide(self, rollout: Rollout, place: int, found: str) -> None:
-        """Go on, or not: by what was found, or by the operator's answer where one is asked."""
+        """Decide at a gate: continue, pause, stop or roll back. With manual approval the operator decides."""
         if not self._goes_on_at(rollout, place):
             return
         config = self._config
@@ -432,7 +435,7 @@ class Controller:
         order: str = "",
         then: Callable[[str], object] = lambda _: None,
     ) -> None:
-        """Pause, resume, turn back or stop the rollout; ``then(refusal)``."""
+        """Pause, resume, roll back or stop the rollout; ``then`` gets the rejection reason, or an empty string."""
         rollout = self._database.rollout
         if rollout is None:
             then("no rollout is under way")

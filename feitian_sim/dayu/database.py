@@ -1,7 +1,7 @@
-"""The configuration database: which version of which role each machine has and should have, and the rollout under way.
+"""The configuration database: installed and desired versions by machine and role, and the current rollout.
 
 It is the state machine of a replicated log (:class:`feitian_sim.replog.StateMachine`), so it is pure: each command gives
-the same result on every server. It keeps only what differs from the beginning, since most machines never change.
+the same result on every server. It stores only differences from the initial state, since most machines never change.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _ENTRY_BYTES = 64
 
 @record
 class BeginRollout:
-    """Command: begin a rollout. Its result is empty, or the reason why it is refused."""
+    """Command: start a rollout. Its result is empty, or the reason for its rejection."""
 
     order: str
     what: What
@@ -62,7 +62,7 @@ class NoteAway:
 
 @record
 class PassGate:
-    """Command: the gate behind a batch is passed. ``asked``: whether the operator was asked."""
+    """Command: the gate after a batch is passed. ``asked``: whether by manual approval."""
 
     rollout: int
     place: int
@@ -71,10 +71,10 @@ class PassGate:
 
 @record
 class ReplaceCanary:
-    """Command: ``spares``, machines of later batches, replace the ``lost`` machines of the present batch as canaries.
+    """Command: ``spares``, machines of later batches, replace the ``lost`` machines of the current batch as canaries.
 
-    If the batch is not ordered yet, the lost machines get the version after all others of the role. Otherwise its gate is
-    not passed, and the spares follow as a batch with the same soak time. In a group, the next batch is the spare.
+    If the batch has not started yet, the lost machines get the version after all others of the role. Otherwise its gate
+    is not passed, and the spares follow as a batch with the same soak time. In a group, the next batch is the spare.
     """
 
     rollout: int
@@ -85,9 +85,9 @@ class ReplaceCanary:
 
 @record
 class Steer:
-    """Command: pause, resume, turn back or stop a rollout, for a reason. ``place``: the batch at whose gate, else -1.
+    """Command: pause, resume, roll back or stop a rollout. ``place``: the batch if at its gate, else -1.
 
-    ``order``: the operator's order, which is carried out once; empty at a gate.
+    ``order``: the id of the operator's command, which is applied once; empty at a gate.
     """
 
     rollout: int
@@ -100,7 +100,7 @@ class Steer:
 
 @record
 class MoveMachines:
-    """Command: machines join the cluster, are emptied, or leave it."""
+    """Command: add machines to the cluster, drain them, or decommission them."""
 
     order: str
     move: Move
@@ -109,7 +109,7 @@ class MoveMachines:
 
 @record
 class NoteMoved:
-    """Command: a machine has joined, is empty, or has left."""
+    """Command: a machine has joined, is drained, or has left."""
 
     machine: str
     move: Move
@@ -140,7 +140,7 @@ Command = (
 
 @dataclass(slots=True)
 class Rollout:
-    """Rollout under way. ``ordered``: the machines of the present batch, empty until it is ordered."""
+    """Rollout in progress. ``ordered``: the machines of the current batch, empty until it starts."""
 
     number: int
     what: What
@@ -150,9 +150,9 @@ class Rollout:
     place: int = 0
     ordered: tuple[str, ...] = ()
     is_paused: bool = False
-    #: Whether it is paused at a gate, so that the operator's word opens that.
+    #: Whether it is paused at a gate, so that resuming passes that gate.
     is_at_gate: bool = False
-    #: Why it goes back to the versions from before; empty while it goes forward.
+    #: The rollback reason; empty while it rolls forward.
     back_because: str = ""
     #: Processes of the present batch that could not be started: machine and reason.
     failures: tuple[tuple[str, str], ...] = ()
@@ -183,8 +183,11 @@ def _with(batch: Batch, machines: Sequence[str]) -> Batch:
 
 
 class Database:
-    """The state. ``roles``: where each role runs; ``initial``: the version of all modules at the beginning; ``bare``:
-    machines that have only the base system then; ``absent``: those of them that are to join later."""
+    """The state of the configuration database.
+
+    ``roles``: where each role runs; ``initial``: the initial version of all modules; ``bare``: machines that start with
+    only the base system; ``absent``: the bare machines that join later.
+    """
 
     def __init__(self, roles: Sequence[Role], initial: str, bare: Iterable[str] = (), absent: Iterable[str] = ()) -> None:
         self.roles = tuple(roles)
@@ -195,9 +198,9 @@ class Database:
         self.versions: dict[str, str] = {}
         self._installed: dict[tuple[str, str], str] = {}
         self._wanted: dict[tuple[str, str], str] = {}
-        # By machine: the roles of which it was ordered another version, and has not said that it runs it.
+        # By machine: its outdated roles, whose desired version it has not yet confirmed.
         self._lacking: dict[str, tuple[str, ...]] = {}
-        #: Machines that move now, and those that are not in service, each with its last move or ``absent``.
+        #: Machines with a move in progress, and those out of service, each with its last move or ``absent``.
         self.moving: dict[str, Move] = {}
         self.out: dict[str, str] = dict.fromkeys(absent, "absent")
         self._bare = dict.fromkeys((*bare, *absent))
@@ -206,7 +209,7 @@ class Database:
         self.rollout: Rollout | None = None
         #: The end of the last rollout.
         self.ended: Ended | None = None
-        #: Rollouts so far, and gates at which the operator was asked.
+        #: Number of rollouts so far, and of gates that the operator answered.
         self.rollouts = 0
         self.asked = 0
         self._orders: dict[str, str] = {}
@@ -238,15 +241,15 @@ class Database:
         return self.versions.get(module, self.initial)
 
     def lacking(self, machine: str) -> tuple[str, ...]:
-        """The roles of which a machine was ordered another version and has not said that it runs it, in their order.
+        """The outdated roles of a machine, whose desired version it has not yet confirmed, in order.
 
-        What it runs meanwhile is not known: it may carry out an order that has been taken back.
+        What it runs meanwhile is unknown: it may execute a command that has been superseded.
         """
         return self._lacking.get(machine, ())
 
     @property
     def waiting(self) -> tuple[str, ...]:
-        """The machines that lack something."""
+        """The machines with an outdated role."""
         return tuple(self._lacking)
 
     def is_batch_done(self) -> bool:
@@ -288,7 +291,7 @@ class Database:
     # Commands
 
     def apply(self, index: int, command: Command) -> str:
-        """Carry out a command. The result is empty, or the reason why it does nothing."""
+        """Apply a command. The result is empty, or the reason why it has no effect."""
         self.revision = index
         match command:
             case BeginRollout():
@@ -383,7 +386,7 @@ class Database:
             self.moving[machine] = command.move
             for role in self.roles if command.move == "add" else ():
                 if machine in role.machines:
-                    # A rollout may have ordered another version in its absence.
+                    # A rollout may have changed its desired version while it was absent.
                     self._want(machine, role.name, self.wanted(machine, role.name) or self.version(role.module))
         return ""
 
@@ -396,7 +399,7 @@ class Database:
         self._wanted.pop((command.leaving, role.name), None)
         self._installed.pop((command.leaving, role.name), None)
         self._lacks_no_more(command.leaving, role.name)
-        # Until now there was nothing of the role.
+        # The role was not installed there before.
         self._installed[command.joining, role.name] = ""
         self._want(command.joining, role.name, self.version(role.module))
         return ""
@@ -418,7 +421,7 @@ class Database:
 
     def _want(self, machine: str, role: str, version: str) -> None:
         self._wanted[machine, role] = version
-        # What is wanted first comes first: others may need it.
+        # Roles are installed in the order of request: later ones may depend on earlier ones.
         if role not in self.lacking(machine):
             self._lacking[machine] = (*self.lacking(machine), role)
 
@@ -463,13 +466,13 @@ class Database:
                     return "the rollout goes back already"
                 rollout.back_because = command.reason
                 rollout.is_paused = False
-                # The batches behind the present one are replaced, so that each keeps its own place.
+                # Only the batches after the current one are replaced, so that each keeps its number.
                 rollout.batches = (*rollout.batches[: rollout.place + 1], *self._way_back(rollout))
                 self._go_on(rollout)
         return ""
 
     def _way_back(self, rollout: Rollout) -> tuple[Batch, ...]:
-        """Batches by which all that were touched get the versions from before, the last ones first."""
+        """The rollback batches: they restore the previous versions on all touched machines, in reverse order."""
         touched = zip(rollout.batches, (*rollout.past, rollout.ordered), strict=False)
         return tuple(
             Batch(batch.role, self.version(batch.role.partition(".")[0]), machines, len(machines), 0)

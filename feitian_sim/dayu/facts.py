@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("dayu.role_listed")
 class RoleListed(Fact):
-    """A role is in the database at the start: so many processes in this version, empty if nothing is installed."""
+    """A role in the database at the start: its number of processes, and its version (empty if not installed)."""
 
     role: str
     version: str
@@ -16,7 +16,7 @@ class RoleListed(Fact):
 
 @fact("dayu.bad_release")
 class BadRelease(Fact):
-    """A release has a mistake, in the program of a role, or of all roles of its module if ``role`` is empty."""
+    """A release has a defect, in one role, or in all roles of its module if ``role`` is empty."""
 
     module: str
     version: str
@@ -25,7 +25,7 @@ class BadRelease(Fact):
 
 @fact("dayu.rollout_begun")
 class RolloutBegun(Fact):
-    """A rollout has begun. ``versions``: the modules with their new versions, with commas; ``batches``: how many."""
+    """A rollout started. ``versions``: modules and new versions, comma-separated; ``batches``: their number."""
 
     rollout: int
     what: str
@@ -35,7 +35,7 @@ class RolloutBegun(Fact):
 
 @fact("dayu.rollout_refused")
 class RolloutRefused(Fact):
-    """An order was refused before anything was touched."""
+    """A rollout was rejected before anything was changed."""
 
     versions: str
     reason: str
@@ -43,9 +43,9 @@ class RolloutRefused(Fact):
 
 @fact("dayu.batch_ordered")
 class BatchOrdered(Fact):
-    """The processes of a role on some machines are to get a version. ``place``: the number of the batch, from 0.
+    """A batch started: a role gets a version on some machines. ``place``: the number of the batch, from 0.
 
-    ``machines`` are separated by spaces. ``is_back``: whether it is a step back to the version from before.
+    ``machines`` are separated by spaces. ``is_back``: whether it is part of a rollback.
     """
 
     rollout: int
@@ -70,9 +70,9 @@ class BatchWaits(Fact):
 
 @fact("dayu.installed")
 class Installed(Fact):
-    """A process runs another version, or could not be started in it (``error``). ``began_ns``: when its machine was told.
+    """A process runs another version, or could not be started in it (``error``).
 
-    ``down_s``: how long the process did not serve.
+    ``began_ns``: when its machine received the command. ``down_s``: how long the process did not serve.
     """
 
     machine: str
@@ -85,7 +85,7 @@ class Installed(Fact):
 
 @fact("dayu.gate_judged")
 class GateJudged(Fact):
-    """A gate was asked behind a batch. ``verdict``: go, pause, rollback or stop; ``reason``: the alarms that say so."""
+    """The gate after a batch was evaluated. ``verdict``: go, pause, rollback or stop; ``reason``: the alarms."""
 
     rollout: int
     place: int
@@ -95,7 +95,7 @@ class GateJudged(Fact):
 
 @fact("dayu.gate_blocked")
 class GateBlocked(Fact):
-    """The soak time of a batch has passed, and its gate stays closed for lack of evidence."""
+    """The soak time of a batch has passed, but its gate stays closed: the evidence is insufficient."""
 
     rollout: int
     place: int
@@ -104,7 +104,7 @@ class GateBlocked(Fact):
 
 @fact("dayu.gate_waits")
 class GateWaits(Fact):
-    """A gate waits for the operator. ``found``: what Shennong said."""
+    """A gate waits for manual approval. ``found``: what Shennong reported."""
 
     rollout: int
     place: int
@@ -113,7 +113,7 @@ class GateWaits(Fact):
 
 @fact("dayu.pause_changed", canonical=False)
 class PauseChanged(Fact):
-    """A rollout is paused, or goes on. ``is_at_gate``: whether it was paused at a gate and not by an order."""
+    """A rollout was paused or resumed. ``is_at_gate``: whether it was paused at a gate and not by a command."""
 
     rollout: int
     is_paused: bool
@@ -122,7 +122,7 @@ class PauseChanged(Fact):
 
 @fact("dayu.node_away")
 class NodeAway(Fact):
-    """A machine did not answer for too long: rollouts go on without it. ``since_ns``: when its silence started."""
+    """A machine timed out: rollouts continue without it. ``since_ns``: when its silence started."""
 
     machine: str
     since_ns: int
@@ -130,7 +130,7 @@ class NodeAway(Fact):
 
 @fact("dayu.node_back")
 class NodeBack(Fact):
-    """A machine that was away runs the versions that it should."""
+    """A machine that was offline runs its desired versions."""
 
     machine: str
     away_ns: int
@@ -138,7 +138,7 @@ class NodeBack(Fact):
 
 @fact("dayu.rollout_ended")
 class RolloutEnded(Fact):
-    """A rollout has ended. ``outcome``: done, rolled-back or stopped; ``began_ns``: when it began.
+    """A rollout has ended. ``outcome``: done, rolled-back or stopped; ``began_ns``: when it started.
 
     ``machines_hit``: machines that ever ran one of its versions.
     """
@@ -151,12 +151,12 @@ class RolloutEnded(Fact):
     reason: str
 
 
-# Packages on their way to machines
+# Package distribution
 
 
 @fact("dayu.package_listed")
 class PackageListed(Fact):
-    """A package is in the database. It spreads in so many pieces, over network cards of ``card_bytes_per_s``."""
+    """A package is in the database. It is distributed in ``pieces`` pieces, over NICs of ``card_bytes_per_s``."""
 
     package: str
     size_bytes: int
@@ -187,7 +187,7 @@ class PieceStored(Fact):
 
 @fact("dayu.package_unpacked", canonical=False, detail=True)
 class PackageUnpacked(Fact):
-    """A package of so many pieces has been unpacked where it lies."""
+    """A package of ``pieces`` pieces has been unpacked on its disk."""
 
     machine: str
     disk: str
@@ -197,20 +197,19 @@ class PackageUnpacked(Fact):
 
 @fact("dayu.piece_handed_on", canonical=False, detail=True)
 class PieceHandedOn(Fact):
-    """A machine begins to send a piece of a package to another."""
+    """A machine starts to send a piece of a package to a peer."""
 
     machine: str
     package: str
     piece: int
 
 
-# What only checkers read
+# Facts for checkers only
 
 
 @fact("dayu.care_taken", canonical=False, detail=True)
 class CareTaken(Fact):
-    """How careful rollouts must be. ``version``: that of everything at the beginning; ``batch``: the largest share of a
-    role at one time."""
+    """The rollout strategy. ``version``: the initial version; ``batch``: maximum share of a role at one time."""
 
     version: str
     canary_ns: int
@@ -245,7 +244,7 @@ class ReleaseNeeds(Fact):
 
 @fact("dayu.process_stopped", canonical=False, detail=True)
 class ProcessStopped(Fact):
-    """A node daemon stops a process to install ``version``, as a controller of this epoch told it at ``told_ns``."""
+    """A node daemon stops a process to install ``version``, on a command of this epoch received at ``told_ns``."""
 
     machine: str
     role: str

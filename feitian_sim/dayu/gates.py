@@ -1,6 +1,6 @@
-"""Gates: before a rollout goes on, the controller asks Shennong whether what was touched has raised alarms.
+"""Health gates: before a rollout continues, the controller queries Shennong for alarms on what it changed.
 
-An alarm counts if it began after the rollout, and is about a touched machine, a part of one, or the role that was
+An alarm counts if it fired after the rollout started, and is about a touched machine, a part of one, or the role that was
 changed. Other trouble in the cluster does not stop a rollout.
 
 The absence of alarms is not enough: a gate opens only on evidence that the batch has run the version (:class:`Soak`). In
@@ -21,12 +21,13 @@ from feitian_sim.shennong.alarms import Alarm
 from feitian_sim.shennong.messages import AlarmsFiring, AskAlarms
 
 _CALL_NS = 5 * SECOND
-#: A process that stops serving so often during a soak has failed. Source: own assumption; one or two may be faults.
+#: A process that stops serving this many times during a soak has failed. Source: own assumption; one or two may be
+#: faults.
 _MAX_INTERRUPTIONS = 3
 
 
 def concerning(alarms: Iterable[Alarm], role: str, machines: Collection[str], since_ns: int) -> list[Alarm]:
-    """The alarms that speak against a version of ``role`` on ``machines``."""
+    """Alarms on this role or these machines that fired since the rollout started."""
     return [alarm for alarm in alarms if alarm.fired_ns >= since_ns and _is_about(alarm.subject, role, machines)]
 
 

@@ -1,7 +1,7 @@
-"""Invariants of deployment: limits and gates of rollouts, the order of modules, and what every process runs in the end.
+"""Invariants of deployment: rollout limits and gates, the order of modules, and the final versions.
 
-They judge by the versions with which processes really start (``hardware.process_started``) and by the moments at which
-Dayu stops them. Of Dayu they know the orders, and the care that the scenario asks for.
+They check the versions with which processes really start (``hardware.process_started``) and the times at which Dayu stops
+them. Of Dayu itself they know only the commands and the scenario's rollout strategy.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _REMEDY = "add a rollout to the section dayu that ends within the run"
 
 _NEEDS = ("dayu",)
 _CHUNK_SERVER = "pangu.chunkserver"
-#: A controller may rely on what a process said so long ago.
+#: Maximum age of a process state on which a controller may rely.
 _HEARD_NS = 3_000_000_000
 #: A process: its machine and its role.
 Process = tuple[str, str]
@@ -40,12 +40,12 @@ def _numbers(version: str) -> list[int]:
 
 
 def _quorum(role: facts.RoleKnown) -> int:
-    """The least number of a group's servers that must run."""
+    """The minimum number of a group's servers that must run."""
     return len(role.machines.split()) // 2 + 1 if role.has_log else 1
 
 
 class VersionsAreInstalled(Invariant):
-    """DY4: steps on machines. Others use what it knows of the processes."""
+    """DY4: installs on machines. Other invariants use its record of the processes."""
 
     id = "DY4"
     name = "dayu.no-unplanned-version-changes"
@@ -67,11 +67,11 @@ class VersionsAreInstalled(Invariant):
         self.stopped: dict[Process, facts.ProcessStopped] = {}
         #: Processes that are down for another reason, and since when.
         self.down: dict[Process, int] = {}
-        #: Machines that a fault has taken.
+        #: Machines that have crashed.
         self.crashed: dict[str, None] = {}
-        #: Machines without which rollouts go on, and since when.
+        #: Machines that rollouts skip as offline, and since when.
         self.away: dict[str, int] = {}
-        #: Machines that the operator has ordered to leave for good.
+        #: Machines that the operator is decommissioning.
         self.leaving: dict[str, bool] = {}
         self._epochs: dict[str, int] = {}
 
@@ -112,7 +112,7 @@ class VersionsAreInstalled(Invariant):
         self.leaving[fact.machine] = fact.action == "decommission"
 
     def is_excused(self, machine: str) -> bool:
-        """Whether rollouts go on without a machine: it is away, or it is down and may have left."""
+        """Whether rollouts skip a machine: it is offline, or it is down and may have been decommissioned."""
         return machine in self.away or (machine in self.crashed and self.leaving.get(machine, False))
 
     @on("dayu.node_away")
@@ -182,7 +182,7 @@ class EnoughGoOn(Invariant):
         machines = role.machines.split()
         if role.keeps_majority:
             self._judge_group(now_ns, fact, machines)
-        # The next controller does not know at once what the one before has begun.
+        # After a failover the new controller does not know at once what its predecessor started.
         at_once = [
             machine
             for machine in machines
@@ -191,7 +191,7 @@ class EnoughGoOn(Invariant):
             and machine not in installed.crashed
             # A machine that joins has had no such process yet.
             and (machine, fact.role) in installed.running
-            # One that did not answer while it was without the process is not waited for.
+            # A machine that timed out while its process was stopped is not waited for.
             and installed.away.get(machine, 0) <= stopped.told_ns
         ]
         most = role.at_once or (1 if role.is_group else max(1, int(len(machines) * installed.care.batch)))
@@ -204,7 +204,7 @@ class EnoughGoOn(Invariant):
         if (fact.machine, fact.role) in installed.down:
             return
         down = [machine for machine in machines if (machine, fact.role) in installed.down and machine != fact.machine]
-        # Those that a fault has just taken could not be known when the order was given.
+        # Very recent crashes could not be known when the command was sent.
         known = [
             machine
             for machine in down
@@ -218,7 +218,7 @@ class EnoughGoOn(Invariant):
 
 
 class GatesAreKept(Invariant):
-    """DY5: the gates between batches. Whether a chunk server serves is judged by what reaches Pangu's masters."""
+    """DY5: the gates between batches. A chunk server counts as serving once its report reaches a Pangu master."""
 
     id = "DY5"
     name = "dayu.gates-respected"
@@ -230,7 +230,7 @@ class GatesAreKept(Invariant):
         super().__init__()
         self._installed = installed
         self._ordered: dict[tuple[int, int], facts.BatchOrdered] = {}
-        # The machines of each batch that were away when it was ordered, or since: it does not wait for their soak.
+        # The machines of each batch that were offline at or after its start: it does not wait for their soak.
         self._away: dict[tuple[int, int], list[str]] = {}
         # Whether the operator has opened the gate.
         self._is_opened = False
@@ -367,7 +367,7 @@ class RolloutsLeaveOneVersion(Invariant):
 
 
 class RolloutsEnd(Invariant):
-    """DY1: what every machine runs in the end."""
+    """DY1: the final versions of every machine."""
 
     id = "DY1"
     name = "dayu.rollouts-finish"
@@ -424,7 +424,7 @@ class RolloutsEnd(Invariant):
             self.broken(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the versions."""
+        """Check the final versions."""
         if now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
             return
         for machine, role in self._installed.stopped:

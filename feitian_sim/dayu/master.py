@@ -1,7 +1,7 @@
-"""A master of Dayu: a server of the configuration database. The one that leads the log is the controller.
+"""A master of Dayu: a server of the configuration database. The leader of the log is the controller.
 
-The database has a replicated log of its own and needs no other service, since it deploys them all. Any server answers a
-reader, as soon as it knows as much as the reader does. So nobody ever reads back into the past.
+The database has its own replicated log and needs no other service, since it deploys them all. Any server answers a read
+once it has reached the reader's revision, so reads are monotonic.
 """
 
 from __future__ import annotations
@@ -37,8 +37,10 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 @dataclass(frozen=True, slots=True)
 class MasterParts:
-    """Context that all masters share. ``database()`` makes the state at the beginning, ``gate(process)`` and
-    ``operators(process)`` what a leader asks."""
+    """Context shared by all masters.
+
+    ``database()`` creates the initial state; ``gate(process)`` and ``operators(process)`` create a leader's clients.
+    """
 
     datacenter: DataCenter
     kuafu: Kuafu
@@ -77,7 +79,7 @@ class DayuMaster:
     def _open_log(self) -> None:
         parts, process = self._parts, self.process
         self.database = parts.database()
-        # Readers that know more than this server does.
+        # Reads that wait for this server to reach their revision.
         self._waiting: list[IncomingCall] = []
         self._log = ReplicatedLog(
             process.machine.sim,
@@ -149,7 +151,7 @@ class DayuMaster:
         return handle
 
     def _order(self, controller: Controller, call: IncomingCall) -> None:
-        """Plan a rollout, and begin it unless that would do harm."""
+        """Plan a rollout, and start it unless the plan is rejected as unsafe."""
         order: OrderRollout = call.message
         versions, database, config = dict(order.versions), self.database, self._parts.config
         installed = {role.module: database.version(role.module) for role in database.roles}

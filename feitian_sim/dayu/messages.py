@@ -13,7 +13,7 @@ OPERATE = Need("admin", "dayu://cell/rollouts")
 #: For all modules: to read where a role runs.
 READ_ROLES = Need("read", "dayu://cell/roles")
 
-#: What an operator may do with a rollout under way.
+#: What an operator may do with a rollout in progress.
 Action = Literal["pause", "resume", "rollback", "stop"]
 
 
@@ -39,7 +39,7 @@ class InstallEnded:
 
 @record
 class AskProcess:
-    """Controller to node daemon: how is the process of this role? No older controller is obeyed from now on."""
+    """Controller to node daemon: query the process state of a role. Older controllers are fenced from now on."""
 
     epoch: int
     role: str
@@ -57,7 +57,7 @@ class ProcessState:
 
 @record
 class OrderRollout:
-    """Operator to master: bring these modules to these versions. ``order`` is unique: an order is carried out once."""
+    """Operator to master: roll out these versions. ``order``: a unique id, so that the command is applied once."""
 
     order: str
     versions: tuple[tuple[str, str], ...]
@@ -65,7 +65,7 @@ class OrderRollout:
 
 @record
 class SteerRollout:
-    """Operator to master: pause, resume, roll back or stop what is under way."""
+    """Operator to master: pause, resume, roll back or stop the rollout in progress."""
 
     order: str
     action: Action
@@ -73,7 +73,7 @@ class SteerRollout:
 
 @record
 class OrderMove:
-    """Operator to master: let these machines join, empty them, or take them out of the cluster."""
+    """Operator to master: add, drain or decommission these machines."""
 
     order: str
     move: Literal["add", "drain", "decommission"]
@@ -87,14 +87,14 @@ class OrderMove:
 
 @record
 class Ordered:
-    """Master to operator: the order is in the database, or ``refusal`` says why not."""
+    """Master to operator: the command is in the database, or ``refusal`` is the reason for its rejection."""
 
     refusal: str = ""
 
 
 @record
 class Elsewhere:
-    """Master to anybody: another master leads, at this address; empty if none is known."""
+    """Master to any caller: redirect to the leader at this address; empty if none is known."""
 
     address: str
 

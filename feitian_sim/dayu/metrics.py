@@ -27,7 +27,7 @@ def _down_s(tables: Tables) -> Durations | None:
     for machine, role, time_s, down_s, error in installs:
         process = machine, role
         if role in new_roles and process not in has_served:
-            # Nobody depends on a process that has never served.
+            # A process that has never served causes no downtime.
             has_served.update(() if error else (process,))
         elif not error:
             found.append((down_since_s.pop(process, time_s - down_s), time_s))
@@ -38,7 +38,7 @@ def _down_s(tables: Tables) -> Durations | None:
 
 
 def _away_s(tables: Tables) -> Durations | None:
-    """Machines that are away at the end count with the time until then."""
+    """Machines that are still offline count until the end of the run."""
     left = tables.columns("dayu.node_away")
     if not left:
         return None
@@ -53,7 +53,7 @@ def _away_s(tables: Tables) -> Durations | None:
 
 
 def _hit(tables: Tables) -> float | None:
-    """Machines that ran a version which was taken back, or a release with a defect that was not."""
+    """Machines that ran a version that was rolled back or stopped, or a defective release that was kept."""
     begun, ended = tables.columns("dayu.rollout_begun"), tables.columns(_ENDED)
     if not begun and not ended:
         return None

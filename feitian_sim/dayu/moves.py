@@ -1,9 +1,8 @@
-"""Moves: machines join the cluster, are emptied, or leave it, while it serves.
+"""Moves: machines are added to the cluster, drained, or decommissioned while it serves.
 
-A machine that joins gets the software of the cluster first, and then its share of data and work. One that leaves hands
-its place among the servers of Nuwa over to another machine, then gives up its work, and its data last, since the others
-need that. Each part of the platform is told by its own operator. All orders may be given twice, so the next controller
-gives them again.
+A joining machine gets the software of the cluster first, and then its share of data and work. A leaving machine hands its
+Nuwa membership over to another machine, then drains its work, and its data last, since the others need that. Each part of
+the platform is driven through its own operator client. All commands are idempotent, so the next controller resends them.
 """
 
 from __future__ import annotations
@@ -23,21 +22,21 @@ class Operators(Protocol):
     """The operators of the platform's parts, in one process."""
 
     def end(self) -> None:
-        """Give up all orders that are not answered yet: repeated later, they could undo those of the next controller."""
+        """Cancel all unanswered commands: retried later, they could undo those of the next controller."""
         ...
 
     def steps(self, move: Move) -> Iterable[Step]:
-        """Steps of a move that the parts carry out, in order."""
+        """The steps of a move that the parts execute, in order."""
         ...
 
     def vacate(self, machine: str, role: str, done: Callable[[], object], *, is_back: bool = False) -> None:
-        """Move what users have on a process elsewhere, since it is about to be stopped; ``is_back``: it serves again."""
+        """Drain user workloads from a process that is about to be stopped; ``is_back``: it serves again."""
         ...
 
     def successor(self, machine: str, servers: Collection[str], avoided: Collection[str]) -> str:
-        """The machine that takes over the place of a server of Nuwa; empty if there is none on ``machine``.
+        """The machine that replaces the Nuwa server on ``machine``; empty if there is no server on it.
 
-        ``servers``: the machines that have such a place; ``avoided``: those that may not get one.
+        ``servers``: the machines that run a Nuwa server; ``avoided``: those that must not be chosen.
         """
         ...
 
@@ -71,7 +70,7 @@ class MachineMoves:
         self._operators.end()
 
     def look(self) -> None:
-        """Begin the moves that were ordered."""
+        """Start the requested moves."""
         for machine, move in list(self._database.moving.items()):
             if self._begun.get(machine) != move:
                 self._begun[machine] = move

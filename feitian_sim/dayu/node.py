@@ -1,10 +1,10 @@
 """The node daemon of a machine: installs releases, and restarts the processes that run them.
 
-An order names a role and its version. Told again, the daemon does nothing twice: it joins what is under way, or says that
-it is done. It fetches the package while the old process still serves. Then it stops the process, converts its data, makes
-the new version the installed one, and starts it. The order is answered when the process serves, or has failed to.
+A command names a role and its version, and is idempotent: a repeated one joins the install in progress, or is answered as
+done. The daemon fetches the package while the old process still serves. Then it stops the process, converts its data,
+marks the new version as installed, and starts it. The command is answered when the process serves, or has failed to.
 
-What is installed is on the disk. If the machine or the daemon dies before that, the old version starts again.
+The installed version is recorded on disk. If the machine or the daemon dies before that, the old version starts again.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from feitian_sim.runtime.packages.cache import PackageCache
 from feitian_sim.runtime.packages.source import PackageSource
 from feitian_sim.runtime.server_process import ServerProcess
 
-#: How often a starting process is asked whether it serves.
+#: How often a starting process is polled for readiness.
 _LOOK_NS = 250 * MILLISECOND
 
 
@@ -39,7 +39,7 @@ class NodeParts:
     kuafu: Kuafu
     identities: Identities
     packages: Callable[[], Mapping[tuple[str, str], PackageConfig]]
-    #: The version of all modules at the beginning.
+    #: The initial version of all modules.
     first_version: str
     cache_of: Callable[[Machine], PackageCache]
     #: Where a process gets packages that no other machine has.
@@ -50,7 +50,7 @@ class NodeParts:
 
 @dataclass(slots=True)
 class _Work:
-    """Installation under way, with the orders that wait for its end."""
+    """An install in progress, with the commands that wait for its end."""
 
     version: str
     since_ns: int
@@ -68,7 +68,7 @@ class NodeDaemon:
         self._cache = parts.cache_of(machine)
         self._works: dict[str, _Work] = {}
         self._fence = Fence()
-        # On the disk: what was installed of the processes that it has stopped and not started again.
+        # On disk: the previous release of each process that it has stopped and not yet restarted.
         self._stopped: dict[str, Release | None] = {}
         self.process.on_start.append(self._begin)
         self.process.serve(Install, self._install, BE_DAYU)
@@ -107,7 +107,7 @@ class NodeDaemon:
             work.calls.append(call)
             return
         if work is not None:
-            # The older order ends first: a process is never between two versions.
+            # The older command finishes first: a process is never between two versions.
             call.fail(f"{order.role} is getting {work.version}")
             return
         if order.role.endswith(PACKAGE):
@@ -132,7 +132,7 @@ class NodeDaemon:
         return self._parts.packages()[role.partition(".")[0], version]
 
     def _fetched(self, role: str, work: _Work, why: str) -> None:
-        """Answer orders for a package alone. Without it, the machine is as good as away."""
+        """Answer the commands for a package alone. If the fetch failed, the machine is treated as offline."""
         del self._works[role]
         for call in work.calls:
             if why:
@@ -168,7 +168,7 @@ class NodeDaemon:
         self._ended(role, work, down_ns, "")
 
     def _fetch(self, package: PackageConfig) -> Steps:
-        """Fetch a package. Returns why it did not arrive. Those of the beginning are there."""
+        """Fetch a package; returns the error, or an empty string. Initial packages are preinstalled."""
         if package.version == self._parts.first_version and not self._machine.is_bare:
             return ""
         fetched = CallEvent(self._sim)
@@ -176,7 +176,7 @@ class NodeDaemon:
         return (yield fetched)
 
     def _replace(self, role: str, daemon: Daemon, package: PackageConfig) -> Steps:
-        """Stop a process, and start it in another version. Meanwhile nothing is installed, so nobody else starts it."""
+        """Stop a process and start it in another version. Meanwhile it has no release, so nothing else starts it."""
         self._stopped[role], daemon.release = daemon.release, None
         daemon.kill()
         if package.convert:
@@ -192,7 +192,7 @@ class NodeDaemon:
         daemon.start()
 
     def _replace_itself(self, daemon: Daemon, package: PackageConfig) -> None:
-        """Restart as the new version. The order is answered when it is given again."""
+        """Restart as the new version. The command is answered when it is retried."""
         self._sim.emit(Installed(self._machine.name, daemon.role, package.version, self._sim.now, 0.0, ""))
         daemon.release = package.release_of(daemon.role)
         self._sim.call_later(0, partial(_restart, daemon))

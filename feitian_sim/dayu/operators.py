@@ -1,7 +1,7 @@
-"""The operators of the platform's parts, as the controller uses them to let machines join and leave.
+"""Operator clients of the platform's parts, which the controller uses to add and remove machines.
 
-They begin with their first use, since most rollouts move no machine. They have the operator's rights, which the master
-itself has not.
+They are created on first use, since most rollouts move no machine. They have the operator's permissions, which the master
+itself does not.
 """
 
 from __future__ import annotations

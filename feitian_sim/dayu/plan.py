@@ -1,10 +1,10 @@
-"""The plan of a rollout: which processes get another version, in which order, and how many at a time. Pure.
+"""The plan of a rolling upgrade: which processes get another version, in which order and batches. Pure.
 
-Dayu's own processes come first, then the modules in the order of their dependencies. The package of a module is on all
-machines before its first process is restarted. Within a module, one role follows the other. Each role begins with a
-canary: a few machines that run the new version for a while. The servers of a *group* need a majority, so they are
-restarted one after the other. Any other role is restarted in batches, each within one rack and not more than a share of
-the role. Behind each batch is a gate.
+Dayu's own processes come first, then the modules in dependency order. The package of a module is on all machines before
+its first process is restarted. Within a module, roles are upgraded one at a time. Each role starts with a canary: a few
+machines that run the new version for a while. The servers of a *group* need a majority, so they are restarted one at a
+time. Any other role is restarted in batches, each within one rack and not more than a share of the role. A gate follows
+each batch.
 """
 
 from __future__ import annotations
@@ -19,9 +19,9 @@ from feitian_sim.kernel.versions import version_numbers
 
 #: Dayu's own module.
 OWN = "dayu"
-#: Behind the name of a module: its package on a machine, which is installed like a process.
+#: Suffix of a module's name: its package on a machine, which is installed like a process.
 PACKAGE = ".package"
-#: Modules that every machine has from the beginning: by them the others are installed.
+#: Modules that are preinstalled on every machine; they install the others.
 BASE = (OWN, "kuafu")
 #: Processes that run programs of users, which come with their jobs and not with the platform.
 OF_USERS = (WORKER_ROLE, APPLICATION_ROLE)
@@ -46,7 +46,7 @@ class Role:
 
     @property
     def quorum(self) -> int:
-        """The least number of a group's servers that must run."""
+        """The minimum number of a group's servers that must run."""
         return len(self.machines) // 2 + 1 if self.has_log else 1
 
 
@@ -66,9 +66,9 @@ class Batch:
 
 
 class PlanRefused(ValueError):
-    """A plan that would do harm, or cannot be carried out.
+    """A plan that is unsafe or cannot be executed.
 
-    ``key``: what is wrong: the versions of the order, or something in the section ``dayu``; perhaps with a module.
+    ``key``: the offending setting: the requested versions, or a key in the section ``dayu``; perhaps with a module.
     """
 
     def __init__(self, key: tuple[str, ...], text: str) -> None:
@@ -120,7 +120,7 @@ def rollout_plan(
     new = [known[module, version] for module, version in versions.items()]
     _check_needs(new, goal)
     _check_ways_back(new, [known.get((module, installed[module])) for module in versions], care)
-    # A canary says most on a machine that does nothing else that matters.
+    # A canary is most informative on a machine that has no other important role.
     busy = frozenset(machine for role in roles if role.is_group for machine in role.machines)
     ordered = in_order([module for module in modules if module in versions], known, versions)
     return tuple(
@@ -134,7 +134,7 @@ def rollout_plan(
 
 
 def deployment_plan(versions: Mapping[str, str], roles: Sequence[Role]) -> tuple[Batch, ...]:
-    """The batches by which the platform comes onto bare machines: one for each role, since nobody is served yet."""
+    """The batches that deploy the platform on bare machines: one per role, since nothing is serving yet."""
     modules = dict.fromkeys(role.module for role in roles if role.module not in BASE)
     return tuple(
         batch
@@ -215,7 +215,7 @@ def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[st
 
 
 def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[PackageConfig | None], care: CareConfig) -> None:
-    """Check that each package can be rolled back if a gate may say so, and installed over the version ``before``."""
+    """Check that each package can be rolled back if a gate may require it, and installed over ``before``."""
     for package, old in zip(packages, before, strict=True):
         name, version = package.module, package.version
         if not package.way_back and care.on_alarm == "rollback":

@@ -1,7 +1,7 @@
 """The roster of a process, from Dayu's configuration database.
 
-It asks a master whenever somebody looks, and the next look has the answer. It says how much it has seen, so an answer is
-never older than the one before, whichever master gives it.
+Each read returns the cached list and starts a refresh. The request carries the latest revision seen, so reads are
+monotonic, whichever master answers.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Rollouts whose gate was closed for lack of evidence at the end of a run."""
+"""Rollouts whose gate was still blocked by insufficient evidence at the end of a run."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from feitian_sim.kernel.metric import Tables
 
 
 def stalled(tables: Tables) -> Iterator[Stalled]:
-    """The rollout whose last step, a long time ago, was that its gate was blocked."""
+    """The rollout that has long been stuck at a blocked gate."""
     blocked = tables.columns("dayu.gate_blocked")
     if not blocked:
         return

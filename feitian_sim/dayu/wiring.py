@@ -64,7 +64,7 @@ class DayuCell:
         nuwa = context.find(NuwaCell)
         if nuwa is not None:
             for machine in context.machines(NODE_ROLE):
-                # Else it would start with the first process that looks for a service, and be unknown to Dayu.
+                # Otherwise the agent would start lazily, at the first service lookup, and be unknown to Dayu.
                 nuwa.agent(machine)
         machines = context.machines(MASTER_ROLE)
         addresses = {number: master_at(machine.name) for number, machine in enumerate(machines)}
@@ -98,7 +98,7 @@ class DayuCell:
         for node in self.nodes:
             context.host(node.process.daemon)
         for process in [self._source] + [one.process for one in self.masters] + [one.process for one in self.nodes]:
-            # They are there before all others, also on bare machines.
+            # Dayu's processes are preinstalled, also on bare machines.
             process.daemon.release = Release(OWN, config.version)
         context.roster = lambda endpoint: DatabaseRoster(endpoint, tuple(addresses.values()))
         self._moves = 0
@@ -117,12 +117,12 @@ class DayuCell:
 
     @cached_property
     def packages(self) -> dict[tuple[str, str], PackageConfig]:
-        """Releases by module and version, those of the beginning included."""
+        """Releases by module and version, the initial ones included."""
         packages = self._config.packages(role.module for role in self.roles)
         return {(one.module, one.version): one for one in packages}
 
     def _new_source(self, machine: Machine, _: int) -> ServerProcess:
-        """The process that has all packages from the beginning."""
+        """The package source: the process that has all packages from the start."""
         process = ServerProcess(self._context.kuafu, self._context.identities, machine, SOURCE_ROLE, SOURCE_PORT)
         process.on_start.append(lambda: self._files.serve(process.endpoint, BE_DAYU))
         return process
@@ -143,7 +143,7 @@ class DayuCell:
         return Gate(LeaderFinder(process.endpoint, self._shennong.monitor_on(process.machine)), self._config.retry)
 
     def _begin(self) -> None:
-        """Tell what there is, and give the operator's orders at their times."""
+        """Emit the initial packages and roles, and schedule the operator's commands."""
         for package in self.packages.values():
             self._files.put(package.file_name, package.size)
             pieces, card = self._settings.pieces_in(package.size), self._context.datacenter.config.fastest_nic_bps
@@ -187,7 +187,7 @@ class DayuCell:
         self.operator.ask_leader(OrderRollout(name, versions), lambda _: self._sim.unfinished.end(open_number))
 
     def order(self, machines: Sequence[Machine], move: Move) -> None:
-        """Have machines join the cluster, be emptied, or leave it."""
+        """Add machines to the cluster, drain them, or decommission them."""
         self._moves += 1
         names = tuple([machine.name for machine in machines])
         self.operator.ask_leader(OrderMove(f"move {self._moves}", move, names), noop)

@@ -1,7 +1,7 @@
-"""Faults of machines' clocks (:mod:`feitian_sim.hardware.clock`).
+"""Faults of machines' clocks: skew, step, drift, strobe and freeze (:mod:`feitian_sim.hardware.clock`).
 
-Offsets of the wall reading add up. A reading has one rate: 0 while any freeze lasts, else that of the drift that began
-last, else the true one.
+Offsets of the wall clock add up. A clock has one rate: 0 while any freeze lasts, else that of the latest drift, else the
+true rate.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _PPB_PER_PPM = 1000
 
 
 class ClockSkew(Fault):
-    """The time of day of a machine is wrong by a constant while it lasts; durations are measured right."""
+    """A machine's wall clock is off by a constant while the fault lasts; durations are measured correctly."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["clock-skew"]
@@ -40,7 +40,7 @@ class ClockSkew(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Set the wall reading wrong by the offset; subtract the same at the end."""
+        """Shift the wall clock by the offset; shift it back at the end."""
         clock = _clock(context, target)
         offset_ns = self.offset if self.direction == "ahead" else -self.offset
         clock.step_wall(offset_ns)
@@ -48,7 +48,7 @@ class ClockSkew(Fault):
 
 
 class ClockStep(Fault):
-    """The time of day of a machine is set, once, to another: by an operator or a time server; it ends at once."""
+    """A machine's wall clock is stepped once, as by an operator or a time server; the fault ends at once."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["clock-step"]
@@ -57,14 +57,14 @@ class ClockStep(Fault):
     direction: Literal["forwards", "backwards"] = Field(default="forwards", description="Which way; default forwards.")
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Set the wall reading, for good."""
+        """Step the wall clock permanently."""
         _clock(context, target).step_wall(self.by if self.direction == "forwards" else -self.by)
 
 
 class ClockDrift(Fault):
-    """A clock goes too fast or too slow; what it has gone wrong stays when it goes right again.
+    """A clock runs too fast or too slow; the accumulated error remains after the fault ends.
 
-    Of several drifts of one clock the one that began last counts.
+    Of several drifts of one clock, the latest applies.
     """
 
     unit: ClassVar[Unit] = "machine"
@@ -98,7 +98,7 @@ class ClockDrift(Fault):
 
 
 class ClockStrobe(Fault):
-    """The time of day jumps to and fro: right, wrong, right, wrong; right at the end."""
+    """The wall clock jumps back and forth between the right and a wrong time; it is right at the end."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["clock-strobe"]
@@ -141,7 +141,7 @@ class _Strobing:
 
 
 class ClockFreeze(Fault):
-    """A clock stands still: as that of a virtual machine that is not told how long it was stopped."""
+    """A clock stops, like that of a paused virtual machine that is not informed of the pause."""
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["clock-freeze"]
@@ -154,7 +154,7 @@ class ClockFreeze(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Stop the readings. They go on when the last freeze ends, and that one says whether they jump."""
+        """Stop the clocks. They resume when the last freeze ends, which determines whether they jump."""
         for reading in _readings(self.which):
             if context.holds.take("clock", _key(reading, target)):
                 context.clocks_stood_ns[_key(reading, target)] = context.sim.now
@@ -182,7 +182,7 @@ def _key(reading: str, target: str) -> str:
 
 
 def _settle(context: FaultContext, reading: str, target: str, jump_ns: int = 0) -> None:
-    """Give a reading the rate that the faults on it make; move it on by ``jump_ns``."""
+    """Set a clock's rate from the faults that are active on it, and advance it by ``jump_ns``."""
     key, clock = _key(reading, target), _clock(context, target)
     drifts = context.clock_drifts.of(key)
     rate_ppb = TRUE_RATE_PPB + _PPB_PER_PPM * (drifts[-1] if drifts else 0)

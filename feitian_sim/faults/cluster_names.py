@@ -1,7 +1,7 @@
-"""The names of everything in a cluster that a fault can strike, from the scenario alone.
+"""The names of all possible fault targets in a cluster, from the scenario alone.
 
 Pure: computed from the cluster's configuration before anything is built, so that a target that matches nothing is
-refused when the scenario is read. The names equal those of the hardware's parts.
+rejected when the scenario is read. The names equal those of the hardware's parts.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Places:
 
 
 def rack_of(name: str) -> str:
-    """The rack in which a machine or disk stands."""
+    """The rack of a machine or disk."""
     return name.split("/", 1)[0]
 
 

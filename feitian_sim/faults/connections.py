@@ -1,4 +1,4 @@
-"""Faults of connections: reset from between, or forgotten at one end."""
+"""Faults of connections: reset by a middlebox, or half-open because one end forgot them."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class NetworkReset(Fault):
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open over the link"
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Reset them, and both ends notice. Calls under way are lost, but may have been executed."""
+        """Reset them, and both ends notice. Calls in flight are lost, but may have been executed."""
         for keeper in context.datacenter.network.keepers:
             keeper.break_connections(self._crosses(context, target))
 

@@ -1,6 +1,6 @@
-"""Faults of the data on a disk: unreadable, changed, torn, lost, misdirected, stale or wiped.
+"""Data corruption on a disk: unreadable, changed, torn, lost, misdirected, stale or wiped data.
 
-Those that begin and end at once are mended by a repair only.
+The damage of an instantaneous fault remains until it is repaired.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ class DiskTorn(DiskFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Let crashes tear. Each journal has its own draws, which go on from crash to crash."""
+        """Make crashes tear writes. Each journal has its own random stream, which continues from crash to crash."""
         trouble = context.datacenter.disk(target).trouble
         return trouble.tear_with(lambda journal: streams(target, f"what a crash leaves of {journal}"))
 
@@ -105,7 +105,7 @@ class DiskMisdirect(ChunkFault):
     kind: Literal["disk-misdirect"]
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Write into another replica. The place that was meant keeps what was there."""
+        """Write into another replica. The intended location keeps its old data."""
         disk = context.datacenter.disk(target)
         draws = streams(target, "what is misdirected")
         meant, hit = draws.uniform(), draws.uniform()

@@ -1,4 +1,4 @@
-"""Faults of disks themselves: failed for good, slow, full, hanging, refusing or failing IO."""
+"""Faults of disks themselves: permanently failed, slow, full, hanging, rejecting or failing IO."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ class DiskFault(Traced):
     unit: ClassVar[Unit] = "disk"
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """A disk that has failed is not struck again until it is replaced."""
+        """A fault has no effect on a failed disk until it is replaced."""
         return "the disk had failed already" if context.datacenter.disk(target).failed else ""
 
 
@@ -73,7 +73,7 @@ class DiskSlow(Traced):
 
 
 class DiskFull(DiskFault):
-    """While it lasts, something else fills the disk: larger writes are refused; what is stored is not harmed."""
+    """While it lasts, something else fills the disk: larger writes are rejected; stored data is not harmed."""
 
     kind: Literal["disk-full"]
     free: Annotated[Size, DRAWN] = Field(
@@ -87,7 +87,7 @@ class DiskFull(DiskFault):
         return super().absorbs(context, target) or ("the disk had less left already" if is_full else "")
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Occupy the space; free it at the end. Of several such faults the one that leaves least counts."""
+        """Occupy the space; free it at the end. Of several such faults, the one with the least free space applies."""
         disk = context.datacenter.disk(target)
         taken_bytes = disk.free_bytes - self.free
         disk.trouble.occupied_bytes += taken_bytes
@@ -105,7 +105,7 @@ class DiskHang(DiskFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Stop all IO. It goes on when the last such fault ends."""
+        """Stop all IO. It resumes when the last such fault ends."""
         set_hung = partial(setattr, context.datacenter.disk(target).trouble, "hung")
         return context.hold("hung disk", target, partial(set_hung, True), partial(set_hung, False))
 
@@ -117,7 +117,7 @@ class DiskReadonly(DiskFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Refuse writes, until the last such fault ends."""
+        """Reject writes, until the last such fault ends."""
         set_read_only = partial(setattr, context.datacenter.disk(target).trouble, "read_only")
         return context.hold("read-only disk", target, partial(set_read_only, True), partial(set_read_only, False))
 

@@ -1,4 +1,4 @@
-"""Facts about faults: their strikes and ends, their effects on single messages, and the rows of failure traces."""
+"""Facts about faults: their injections and ends, their effects on single messages, and failure trace rows."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("faults.started", is_root=True)
 class FaultStarted(Fact):
-    """A fault struck ``target``. It lasts, or ended at once (bit rot)."""
+    """A fault was injected on ``target``. It lasts, or ended at once (bit rot)."""
 
     fault: str
     fault_kind: str
@@ -25,7 +25,7 @@ class FaultEnded(Fact):
 
 @fact("faults.absorbed")
 class FaultAbsorbed(Fact):
-    """A fault struck ``target`` without effect, for the reason ``why``."""
+    """A fault was injected on ``target`` without effect, for the reason ``why``."""
 
     fault: str
     fault_kind: str
@@ -35,8 +35,10 @@ class FaultAbsorbed(Fact):
 
 @fact("faults.severity_drawn")
 class SeverityDrawn(Fact):
-    """An option of a fault was drawn for the strike that follows on ``target``. ``value``: a factor, a share, or a number
-    of bytes or nanoseconds."""
+    """An option of a fault was drawn for the next injection on ``target``.
+
+    ``value``: a factor, a share, or a number of bytes or nanoseconds.
+    """
 
     fault: str
     target: str
@@ -46,10 +48,10 @@ class SeverityDrawn(Fact):
 
 @fact("faults.deviation", canonical=False, detail=True)
 class Deviation(Fact):
-    """A fault struck one message: the ``number``-th of the run from ``source`` to ``target``, counted from 0.
+    """A fault hit one message: the ``number``-th of the run from ``source`` to ``target``, counted from 0.
 
     ``effect`` is lose, delay, duplicate or corrupt. ``delay_ns`` is how much later the message, or its copy, arrives. A
-    ``network-message`` with these values strikes the same message in the same way.
+    ``network-message`` with these values affects the same message in the same way.
     """
 
     fault: str
@@ -62,7 +64,7 @@ class Deviation(Fact):
 
 @fact("faults.trace_read")
 class TraceRead(Fact):
-    """A failure trace was read: ``kept`` of its rows strike in this run, ``dropped`` do not, for the reasons ``why``."""
+    """A failure trace was read: ``kept`` rows are injected in this run, ``dropped`` are not, for reasons ``why``."""
 
     fault: str
     file: str
@@ -81,7 +83,7 @@ class TraceDropped(Fact):
     rows: int
 
 
-# A fact's own kind is "faults.started", so the attribute of the struck fault's kind has another name; its column
-# in the tables is called what readers of a table expect.
+# A fact's own kind is "faults.started", so the attribute for the injected fault's kind has another name; its column in
+# the tables is called what readers of a table expect.
 for _declared in (FaultStarted, FaultEnded, FaultAbsorbed):
     _declared.field_names = tuple("kind" if name == "fault_kind" else name for name in _declared.field_names)

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
     from feitian_sim.faults.fault_context import FaultContext, Undo
     from feitian_sim.faults.timing import Streams
 
-#: The kind of part that a fault strikes.
+#: The kind of part that a fault targets.
 Unit = Literal["machine", "disk", "rack", "switch", "link", "role", "groups"]
 
 _TRIGGERS = ("at", "every", "rate", "distribution", "trace")
@@ -85,12 +85,12 @@ class Target(StrictModel):
 
 
 class Fault(StrictModel):
-    """One kind of fault: when it strikes (the fields here), what (``unit`` and ``target``), and its effect (``begin``).
+    """One kind of fault: its trigger (the fields here), target (``unit``, ``target``) and effect (``begin``).
 
     A new kind is a subclass with ``kind``, its own fields and ``begin``, and a line in :data:`.config.FaultConfig`.
     """
 
-    #: The kind of part that a strike hits; ``begin`` is given the name of one.
+    #: The kind of part that an injection hits; ``begin`` is given the name of one.
     unit: ClassVar[Unit]
     #: Whether the master of the file system counts the replicas on a target as lost and has them copied again. The
     #: estimate of a run's cost reads it.
@@ -158,22 +158,22 @@ class Fault(StrictModel):
 
     @property
     def lasting(self) -> DurationDistribution | None:
-        """The length of a strike; None for ever, or for a fault that ends at once."""
+        """The duration of an injection; None for a permanent or an instantaneous fault."""
         duration: DurationDistribution | None = getattr(self, "duration", None)
         return duration
 
     @property
     def ends(self) -> bool:
-        """Whether a strike can have a length: if not, the down time in a trace is not read."""
+        """Whether an injection can have a duration: if not, the down time in a trace is not read."""
         return hasattr(self, "duration")
 
     @property
     def strikes_messages(self) -> bool:
-        """Whether it strikes single messages, so that all messages of the run must be explicit and numbered."""
+        """Whether it targets single messages, so that all messages of the run must be explicit and numbered."""
         return False
 
     def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """The targets of one strike, drawn from the candidates ``names``. Each begins and ends on its own."""
+        """The targets of one injection, drawn from the candidates ``names``. Each starts and ends on its own."""
         return select(getattr(self, "target", None), names, stream)
 
     def problems(self, where: Places) -> list[str]:
@@ -181,11 +181,11 @@ class Fault(StrictModel):
         return []
 
     def absorbs(self, context: FaultContext, target: str) -> str:
-        """The reason why a strike on ``target`` has no effect now; empty when it has one, which is the default."""
+        """The reason why an injection on ``target`` has no effect now; empty if it has one, which is the default."""
         return ""
 
     def severity(self, target: str, streams: Streams) -> dict[str, float]:
-        """The options that are drawn anew for a strike on ``target``, with their values (:mod:`.severity`)."""
+        """The options that are drawn for each injection on ``target``, with their values (:mod:`.severity`)."""
         drawn = ((name, getattr(self, name)) for name in type(self).model_fields)
         return {
             name: value.at(streams(target, f"severity {name}").uniform())
@@ -195,11 +195,11 @@ class Fault(StrictModel):
 
     @abstractmethod
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo | None:
-        """Strike ``target``. The result ends the fault; None says that it has ended already."""
+        """Inject the fault on ``target``. Returns the function that ends it, or None if it has ended already."""
 
 
 class Traced(Fault):
-    """A fault whose strikes can also come from a failure trace."""
+    """A fault whose injections can also come from a failure trace."""
 
     trace: TraceConfig | None = Field(default=None, description="Trigger: strike when and where a trace says.")
     target: Target | None = Field(default=None, description="What is struck; not with trace, which says it itself.")

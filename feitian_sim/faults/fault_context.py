@@ -30,7 +30,7 @@ class LinkEffect:
 
 @dataclass
 class FaultContext:
-    """The hardware and processes that faults strike, and which faults hold each of them at present."""
+    """The hardware and processes that faults act on, and the faults that are active on each of them."""
 
     sim: Simulation
     datacenter: DataCenter
@@ -41,13 +41,13 @@ class FaultContext:
     #: Of machines, disks and processes, by name.
     slow_factors: Stack[float] = field(default_factory=Stack)
     link_effects: Stack[LinkEffect] = field(default_factory=Stack)
-    #: Parts per million by which readings of clocks go wrong.
+    #: Drifts of clocks, in parts per million.
     clock_drifts: Stack[int] = field(default_factory=Stack)
-    #: The time at which readings of clocks stopped.
+    #: The time at which each frozen clock stopped.
     clocks_stood_ns: dict[str, int] = field(default_factory=dict)
-    #: Strikes single messages, in a run in which they are numbered.
+    #: Injects faults into single messages, in a run in which they are numbered.
     injector: FaultyMessages | None = None
-    #: The fault that strikes at this moment: its identity in facts.
+    #: The fault that is being injected at this moment: its identity in facts.
     striking: str = ""
 
     def __post_init__(self) -> None:
@@ -72,7 +72,7 @@ class FaultContext:
         return next((daemon.machine.name for daemon in self.daemons if daemon.role == role and daemon.alive), None)
 
     def hold(self, what: str, name: str, begin: Callable[[], object], end: Callable[[], object]) -> Undo:
-        """Hold ``name`` in the state ``what``. The first of several faults begins it, the end of the last ends it."""
+        """Hold ``name`` in the state ``what`` from the start of the first overlapping fault to the end of the last."""
         if self.holds.take(what, name):
             begin()
 

@@ -15,7 +15,7 @@ _US = 1_000
 
 @dataclass(frozen=True, slots=True)
 class FaultTargets:
-    """The parts of a cluster that random faults can strike."""
+    """The parts of a cluster that random faults can target."""
 
     servers: tuple[str, ...]
     #: Machines by role.
@@ -24,7 +24,7 @@ class FaultTargets:
     groups: tuple[str, ...]
     has_disks: bool
     clients: tuple[str, ...] = ()
-    #: Roles with a process on every machine. They are struck as often as groups.
+    #: Roles with a process on every machine. They are targeted as often as groups.
     crowds: tuple[str, ...] = ()
     #: The largest drift of clocks with which leases must still hold, in parts per million.
     drift_ppm: int = 0
@@ -35,7 +35,7 @@ class FaultTargets:
     memory_bytes: int = 0
     #: Racks in which the core must keep a server.
     racks_needed: int = 0
-    #: Whether wall clocks must be right again in the end: one that stays wrong refuses renewed capabilities for ever.
+    #: Whether wall clocks must be right again in the end: one that stays wrong rejects renewed capabilities for ever.
     needs_wall_clocks: bool = False
 
     @property
@@ -64,7 +64,7 @@ class FaultSampler:
 
     def between(self, low: float, high: float) -> float:
         """A number between two positive ones, uniform in its logarithm."""
-        # Square roots have the same bits on every processor, powers do not. Five halvings are fine enough.
+        # Square roots have the same bits on every CPU, powers do not. Five halvings are fine enough.
         ratio, factor, draw = high / low, 1.0, self.stream.uniform()
         for _ in range(5):
             ratio, draw = sqrt(ratio), draw * 2
@@ -101,8 +101,8 @@ class FaultSampler:
         return f"{max(1, self._until_ns // _US - at_us - lasts_us)}us"
 
     def again(self) -> Line:
-        """Times of a fault that strikes again and again, with intervals of the order of the election timeout."""
-        # The first strike comes after one interval, and must be over before the phase is.
+        """Times of a periodic fault, with intervals of the order of the election timeout."""
+        # The first injection comes after one interval, and must be over before the phase is.
         longest_ms = min(8 * self.targets.patience_ms, self._until_ns / 1_000_000 / 2.5)
         every_us = int(self.between(min(self.targets.patience_ms, 0.9 * longest_ms), longest_ms) * 1000)
         lasts_us = int(every_us * self.of((0.5, 0.9, 1.2)))
@@ -116,8 +116,7 @@ class FaultSampler:
         }
 
     def every(self, every_ms: float) -> Line:
-        """Times of a fault without a duration that strikes every ``every_ms``, from a drawn instant to the end of the
-        phase."""
+        """Times of an instantaneous fault that repeats every ``every_ms``, from a drawn instant to the phase's end."""
         every_us, until_us = int(every_ms * 1000), self._until_ns // _US
         start_us = int(self.stream.uniform() * 0.5 * until_us)
         return {"every": f"{every_us}us", "start": f"{start_us}us", "until": f"{until_us}us"}
@@ -139,7 +138,7 @@ class FaultSampler:
         return {"role": role, "machine": self.of(self.targets.roles[role])}
 
     def cards(self) -> Line:
-        """The target of a fault of network cards: one machine, or all members of a group."""
+        """The target of a NIC fault: one machine, or all members of a group."""
         if self.targets.groups and self.chance(0.4):
             return {"role": self.of(self.targets.groups), "mode": "all"}
         return {"machine": self.machine()}

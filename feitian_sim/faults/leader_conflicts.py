@@ -1,6 +1,7 @@
-"""Random faults that produce two leaders: each strikes a group around its elections.
+"""Random faults that produce two leaders (split brain): each hits a group around its elections.
 
-They are drawn only in scenarios with groups that elect a leader."""
+They are drawn only in scenarios with groups that elect a leader.
+"""
 
 from __future__ import annotations
 
@@ -8,9 +9,9 @@ from feitian_sim.faults.fault_sampler import FaultSampler, Line
 
 
 def chairs(draw: FaultSampler) -> Line:
-    """Cut off, clog or pause the leader for longer than the election timeout, then its successor, and so on.
+    """Leader churn: cut off, clog or pause each leader in turn for longer than the election timeout.
 
-    So two members that both believe to lead meet, and each knows of writes that the other does not.
+    So two members that both believe they lead meet, and each knows of writes that the other does not.
     """
     role = draw.of(draw.targets.groups)
     line: Line = {"kind": draw.of(("network-partition", "network-partition", "network-clog", "process-pause"))}
@@ -66,7 +67,7 @@ def alone(draw: FaultSampler) -> Line:
 
 
 def forgetful(draw: FaultSampler) -> Line:
-    """Kill a member again and again and restart it at once: it must not act upon state that it has lost."""
+    """Restart loop: kill a member repeatedly and restart it at once; it must not act on state that it has lost."""
     role = draw.of(draw.targets.groups)
     every_ms = draw.between(0.1, 0.5) * draw.targets.patience_ms
     down_ms = draw.between(0.2, 0.3 * every_ms)

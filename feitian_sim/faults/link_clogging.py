@@ -1,7 +1,7 @@
-"""Faults that hold the messages on a link, or the link itself, again and again: a clog, a swizzle of clogs, a flap.
+"""Faults that hold back the messages on a link, or take it down repeatedly: clog, swizzle and flap.
 
-The terms are those of the simulators of FoundationDB and TigerBeetle. A link that two faults clog is free when
-the last ends.
+The terms are those of the simulators of FoundationDB and TigerBeetle. A link that two faults clog is free when the last
+ends.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.kernel.distributions import Constant
 
 
 class NetworkClog(Fault):
-    """Nothing moves over a link while it lasts, and nothing is lost: at the end all that it held goes on at once."""
+    """Nothing moves over a link while it lasts, and nothing is lost: at the end all held traffic is released."""
 
     unit: ClassVar[Unit] = "link"
     kind: Literal["network-clog"]
@@ -29,7 +29,7 @@ class NetworkClog(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Clog; let everything go on at the end."""
+        """Clog the link; release all traffic at the end."""
         _clog(context, target)
         return partial(_release, context, target)
 
@@ -48,7 +48,7 @@ class NetworkSwizzle(Fault):
         return Constant[Duration].model_construct(value=self.duration)
 
     def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """All drawn links, joined by commas: a swizzle is one strike."""
+        """All drawn links, joined by commas: a swizzle is one injection."""
         return (",".join(super().strike_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
@@ -86,7 +86,7 @@ class NetworkFlap(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Take the link down at the beginning of each period; leave it up at the end."""
+        """Take the link down at the start of each period; leave it up at the end."""
         return _Flapping(context, self, target).stop
 
 

@@ -88,9 +88,9 @@ class MachineSlow(Traced):
 
 
 class ProcessLaunchFail(Fault):
-    """No worker or master of an application can be launched on the machine: the disk with their files is corrupted.
+    """No worker or application master can be launched on the machine: the disk with their files is corrupted.
 
-    What runs goes on. The Tubo learns that a launch failed after ``fuxi.tubo.launch_timeout``. Source: the fault
+    Running processes continue. The Tubo learns that a launch failed after ``fuxi.tubo.launch_timeout``. Source: the fault
     "PartialWorkerFailure" of Fuxi, VLDB 2014, sec. 5.4.
     """
 

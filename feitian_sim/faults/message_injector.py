@@ -1,7 +1,7 @@
-"""The injector of message faults: it strikes single messages, drawn by chance or named in the scenario.
+"""The injector of message faults: it hits single messages, drawn at random or named in the scenario.
 
-The messages from one machine to another are numbered. Whether chance strikes the n-th, and how, is the n-th draw of a
-stream keyed by fault, machines and link: it depends on no other message. So each effect can be named (this message, that
+The messages from one machine to another are numbered. Whether the n-th is hit, and how, is the n-th draw of a stream
+keyed by fault, machines and link: it depends on no other message. So each effect can be named (this message, that
 effect), and a run in which exactly these are named equals the run in which they were drawn.
 """
 
@@ -76,7 +76,7 @@ _NO_STRIKES: Mapping[tuple[str, str], Strike] = {}
 
 
 class FaultyMessages:
-    """The injector (:mod:`feitian_sim.hardware.message_faults`): it counts messages and knows which to strike."""
+    """The injector (:mod:`feitian_sim.hardware.message_faults`): it counts messages and decides which to hit."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
@@ -86,15 +86,15 @@ class FaultyMessages:
         self._named: dict[tuple[str, str, int], list[Effect]] = {}
 
     def name(self, source: str, target: str, number: int, effect: Effect) -> Callable[[], None]:
-        """Strike one message when it leaves; call the result to spare it if it has not left yet."""
+        """Apply an effect to one message when it is sent; call the result to cancel that if it is not sent yet."""
         effects = self._named.setdefault((source, target, number), [])
         effects.append(effect)
         return lambda: effects.remove(effect)
 
     def begin(self, strike: Strike, links: Sequence[int]) -> Callable[[], None]:
-        """Strike messages over these links from now on; call the result to end it.
+        """Inject into messages over these links from now on; call the result to end it.
 
-        Strikes of one fault that overlap on a link have the same draws, so they count as one.
+        Injections of one fault that overlap on a link have the same draws, so they count as one.
         """
         key = (strike.fault_id, strike.link)
         for link in links:

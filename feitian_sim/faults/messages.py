@@ -1,4 +1,4 @@
-"""Faults of single messages: lost, late, doubled, overtaken, damaged, drawn by chance or named one by one."""
+"""Faults of single messages: loss, delay, duplication, reordering and corruption, random or named."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class MessageFault(Fault):
         """The effect on the ``number``-th message of a pair of machines, drawn from ``strike``; None for none."""
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Strike messages over the link until the end."""
+        """Inject into messages over the link until the fault ends."""
         assert context.injector is not None, f"{context.striking} strikes messages in a run in which none is numbered"
         strike = Strike(context.striking, target, streams, self.effect_on)
         return context.injector.begin(strike, context.datacenter.network.links_of(target))
@@ -134,7 +134,7 @@ class NetworkDelay(MessageFault):
 
 
 class NetworkDuplicate(MessageFault):
-    """Some messages over a link get there again, later."""
+    """Some messages over a link are delivered a second time, later."""
 
     kind: Literal["network-duplicate"]
     target: Target = Field(description=LINKS)
@@ -174,7 +174,7 @@ class NetworkReorder(MessageFault):
 
 
 class NetworkCorrupt(MessageFault):
-    """A bit of some messages over a link flips; their receiver's checksum tells, and they are dropped there."""
+    """A bit flips in some messages over a link; the receiver detects it by the checksum and drops them."""
 
     kind: Literal["network-corrupt"]
     target: Target = Field(description=LINKS)
@@ -187,8 +187,11 @@ class NetworkCorrupt(MessageFault):
 
 
 class NetworkMessage(Fault):
-    """One single message is lost, delayed, duplicated or corrupted. The shrinker writes this fault when it has found
-    which of many messages mattered. With ``until``, a message that leaves later than that is not struck."""
+    """One single message is lost, delayed, duplicated or corrupted.
+
+    The shrinker writes this fault when it has found which of many messages mattered. With ``until``, a message that is
+    sent later than that is not affected.
+    """
 
     unit: ClassVar[Unit] = "machine"
     kind: Literal["network-message"]
@@ -204,7 +207,7 @@ class NetworkMessage(Fault):
 
     @model_validator(mode="after")
     def _one_trigger(self) -> NetworkMessage:
-        """The number says when: none of the usual triggers does."""
+        """The message number is the trigger; the usual triggers are not allowed."""
         given = [name for name in _TRIGGER_FIELDS if getattr(self, name)]
         if given:
             raise ValueError(f"the message's number says when it is struck: leave {' and '.join(given)} out")
@@ -232,7 +235,7 @@ class NetworkMessage(Fault):
         return [unknown("machine", name, where.machines) for name in ends if name not in where.machines]
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> None:
-        """Wait for the message, and strike it when it leaves."""
+        """Wait for the message, and apply the effect when it is sent."""
         assert context.injector is not None, "a message is named in a run in which none is numbered"
         effect = Effect(context.striking, self.effect, self.delay or 0)
         forget = context.injector.name(self.source, self.target, self.number, effect)

@@ -17,11 +17,11 @@ from feitian_sim.kernel import Duration, DurationDistribution, Stream, written
 
 
 class OperatorRollingRestart(ProcessFault):
-    """An operator restarts the processes of a role one after another, as for an upgrade, in the order of the machines.
+    """An operator restarts the processes of a role one after another, as for an upgrade, in machine order.
 
     Each is stopped, started again after ``down``, and given ``pause`` until the next. After ``pause_after`` of them the
-    operator stops to look for ``pause_for``; with ``rollback`` those are then restarted once more, the last first, and
-    the rest is left alone. The operator does not wait until the group is whole: that is what makes it a fault.
+    operator pauses to observe for ``pause_for``; with ``rollback`` those are then restarted once more, the last first,
+    and the rest is left alone. The operator does not wait until the group is healthy: that is what makes it a fault.
     """
 
     kind: Literal["operator-rolling-restart"]
@@ -63,7 +63,7 @@ class OperatorRollingRestart(ProcessFault):
         return self
 
     def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:
-        """All processes, joined by commas: the restart is one strike, not one for each process."""
+        """All processes, joined by commas: the restart is one injection, not one for each process."""
         return (",".join(super().strike_targets(names, where, stream)),)
 
     def absorbs(self, context: FaultContext, target: str) -> str:
@@ -82,7 +82,7 @@ class OperatorRollingRestart(ProcessFault):
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """Times, since the fault began, at which a process is stopped and started again."""
+    """Times, since the start of the fault, at which a process is stopped and started again."""
 
     process: str
     stop_ns: int
@@ -106,7 +106,7 @@ def plan(fault: OperatorRollingRestart, processes: Sequence[str]) -> list[Step]:
 
 
 class _Restart:
-    """One restart under way."""
+    """One rolling restart in progress."""
 
     def __init__(self, context: FaultContext) -> None:
         self._context = context

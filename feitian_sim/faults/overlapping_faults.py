@@ -39,7 +39,7 @@ class Holds:
 
 
 class Stack(Generic[V]):
-    """The values in force for each name, in the order in which they began."""
+    """The values in force for each name, in the order in which they were added."""
 
     __slots__ = ("_values",)
 

@@ -1,4 +1,4 @@
-"""Network partitions: groups of machines that cannot reach each other. Those in force at one time cut together."""
+"""Network partitions: groups of machines that cannot reach each other. Concurrent partitions all apply."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from feitian_sim.hardware.topology import Station
 from feitian_sim.kernel import DurationDistribution, Stream
 
 _SIDES = " | "
-#: The fewest machines that such a split can cut from each other.
+#: The minimum number of machines for each of these splits.
 _FEWEST = {"ring": 4, "bridge": 3}
 
 
@@ -103,7 +103,7 @@ class NetworkPartition(Fault):
             return (_SIDES.join(",".join(side) for side in sides),)
         role = self.target.leader if self.target is not None else None
         if role is not None and self.split == "majority" and len(names) == 1:
-            # The leader with as many of its group as make no majority.
+            # The leader with as many members of its group as still form a minority.
             others = [one for one in where.roles.get(role, {}) if one != names[0]]
             drawn = sorted(stream.permutation(len(others)).tolist()[: max(0, len(others) // 2 - 1)])
             return (",".join((names[0], *(others[position] for position in drawn))),)

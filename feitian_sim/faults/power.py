@@ -1,4 +1,4 @@
-"""Faults of power: a rack, a strip of sockets in a rack, and a voltage that sags everywhere."""
+"""Power faults: a whole rack, a power strip (PDU) in a rack, and a cluster-wide brownout."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ class RackPowerLoss(Fault):
 
 
 class RackPdu(Fault):
-    """A strip of sockets fails: a drawn part of a rack's machines loses power at one instant, the others go on."""
+    """A power strip (PDU) fails: a drawn part of a rack's machines loses power at once; the others keep running."""
 
     unit: ClassVar[Unit] = "rack"
     loses_replicas: ClassVar[bool] = True
@@ -88,7 +88,7 @@ class RackPdu(Fault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Cut the power of machines drawn anew for each strike. A machine comes up when rack and strip have power."""
+        """Cut the power of machines drawn for each injection. A machine comes up when rack and strip have power."""
         machines = context.datacenter.rack(target).machines
         count = max(1, int(len(machines) * self.share + 0.5))
         chosen = sorted(streams(target, "strip").permutation(len(machines)).tolist()[:count])
@@ -102,9 +102,9 @@ class RackPdu(Fault):
 
 
 class ClusterBrownout(Fault):
-    """The voltage sags: machines throttle their cores, and the power supplies of some let go for a while.
+    """The voltage sags: machines throttle their cores, and some lose power for a while.
 
-    Which machines let go is drawn for each by itself, so that a fraction of all is dark, anywhere.
+    Power loss is drawn independently for each machine, so it hits a fraction of all machines, anywhere.
     """
 
     unit: ClassVar[Unit] = "machine"

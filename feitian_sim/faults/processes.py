@@ -1,4 +1,4 @@
-"""Faults of single processes: killed, stopped for a while, slow, killed at a durable write, killed again and again."""
+"""Faults of single processes: killed, paused, slowed, crashed at a durable write, or crash-looping."""
 
 from __future__ import annotations
 
@@ -52,7 +52,7 @@ def _process(context: FaultContext, name: str) -> Daemon:
 
 
 class ProcessKill(ProcessFault):
-    """A process dies; its machine lives on, so peers are told at once (connection reset)."""
+    """A process dies; its machine stays up, so peers notice at once (connection reset)."""
 
     kind: Literal["process-kill"]
     target: Target = Field(description="Whose process: needs role or leader.")
@@ -79,9 +79,9 @@ class ProcessKill(ProcessFault):
 
 
 class ProcessPause(ProcessFault):
-    """A process does nothing for a while and loses nothing: a long garbage collection, a stopped or migrated process.
+    """A process pauses and loses nothing: a long garbage collection, a stopped or migrated process.
 
-    What reaches it meanwhile waits, and everything happens when it goes on, its own overdue timers among it.
+    Incoming messages queue meanwhile, and are handled when it resumes, along with its overdue timers.
     """
 
     kind: Literal["process-pause"]
@@ -89,7 +89,7 @@ class ProcessPause(ProcessFault):
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Stop the process. It goes on when the last pause of it ends; if it died meanwhile, it stays as it is."""
+        """Pause the process. It resumes when its last pause ends; if it died meanwhile, it stays as it is."""
         process = _process(context, target)
         incarnation = process.incarnation
 
@@ -101,10 +101,10 @@ class ProcessPause(ProcessFault):
 
 
 class ProcessCrashAt(ProcessFault):
-    """A process, or its whole machine, dies exactly around a durable write: where recovery code is put to the test.
+    """A process, or its whole machine, dies exactly around a durable write, to test recovery code.
 
-    ``before-sync``: what was written is about to be durable; with the machine it is gone, with the process alone the
-    system still writes it. ``after-sync``: it is durable, and no other process has been told yet.
+    ``before-sync``: the write is about to be durable; it is lost if the machine dies, while the system still writes it if
+    only the process does. ``after-sync``: it is durable, and no other process has been notified yet.
     """
 
     kind: Literal["process-crash-at"]
@@ -161,7 +161,7 @@ class ProcessCrashAt(ProcessFault):
 
 
 class ProcessSlow(ProcessFault):
-    """A process gets little of its cores: all that it computes takes ``factor`` times as long, in its next lives too.
+    """A process is starved of CPU: all its computing takes ``factor`` times as long, also after restarts.
 
     The machine's other processes keep their pace, apart from cores that are taken longer.
     """
@@ -182,9 +182,9 @@ class ProcessSlow(ProcessFault):
 
 
 class ProcessRunaway(ProcessFault):
-    """A process computes without end, as in a loop that an error has made endless, in its next lives too.
+    """A process spins in an endless loop, also after restarts.
 
-    Its own work goes on, and shares the other cores with that of the machine's other processes.
+    Its own work continues, and shares the other cores with that of the machine's other processes.
     """
 
     loses_replicas: ClassVar[bool] = False
@@ -217,9 +217,9 @@ class ProcessRunaway(ProcessFault):
 
 
 class MemoryLeak(ProcessFault):
-    """A process takes more and more memory, in its next lives too; what it has leaked is free when it dies.
+    """A process leaks memory, also after restarts; the leaked memory is freed when it dies.
 
-    When the machine's memory is full, its operating system kills the process that holds most.
+    When the machine's memory is full, its operating system kills the process that uses the most (OOM kill).
     """
 
     loses_replicas: ClassVar[bool] = False
@@ -244,11 +244,10 @@ class MemoryLeak(ProcessFault):
 
 
 class ProcessRestartStorm(ProcessFault):
-    """A process dies again and again, as from a bad input that it meets soon after each start.
+    """A crash loop: a process dies again and again, as from a bad input that it meets soon after each start.
 
-    Its machine's supervisor starts it again, later after each short life; it dies
-    when the fault begins and at every ``interval`` from then on, if it runs at that moment.
-    At the end it is started at once, if it is down.
+    Its machine's supervisor restarts it with growing backoff. It dies when the fault starts and at every ``interval``
+    from then on, if it runs at that moment. At the end it is started at once, if it is down.
     """
 
     kind: Literal["process-restart-storm"]

@@ -1,4 +1,4 @@
-"""Families of random faults that make rare mechanisms run often. A strike may consist of several faults."""
+"""Families of random faults that make rare mechanisms run often. An injection may consist of several faults."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _WATCHED = ("fuxi.worker", "fuxi.jobmaster")
 
 
 def absence(draw: FaultSampler) -> list[Line]:
-    """A chunk server is away for much of the phase. It returns after the repair, with surplus replicas to be trimmed."""
+    """A chunk server is down for much of the phase. It returns after the repair, with surplus replicas to trim."""
     machine, when = draw.of(draw.targets.roles[CHUNK_SERVERS]), draw.much_of_the_phase()
     process = {"role": CHUNK_SERVERS, "machine": machine}
     kill = _kill(when["at"], when["duration"], process)
@@ -19,9 +19,9 @@ def absence(draw: FaultSampler) -> list[Line]:
 
 
 def unwatched(draw: FaultSampler) -> list[Line]:
-    """Processes die while nobody listens: the Tubos of their machines are down, or their machine is cut off.
+    """Processes die unobserved: the Tubos of their machines are down, or their machine is cut off.
 
-    Orders to start and to stop workers are repeated until a Tubo is back, and then arrive in any order.
+    Commands to start and to stop workers are retried until a Tubo is back, and then arrive in any order.
     """
     tubos, share = draw.targets.roles[TUBOS], draw.of((0.3, 0.6, 1.0))
     machines = [one for one in tubos if draw.chance(share)] or [draw.of(tubos)]

@@ -1,4 +1,4 @@
-"""Severity: an option of a fault that can be drawn anew for each strike, written ``factor: {between: [2, 20]}``.
+"""Severity: an option of a fault that can be drawn for each injection: ``factor: {between: [2, 20]}``.
 
 Any option whose type is annotated with :data:`DRAWN` can be written so, in its own unit. The value is log-uniform: as
 often between 2 and 4 as between 10 and 20. Real slowdowns spread over orders of magnitude (Gunawi et al., "Fail-Slow at
@@ -33,7 +33,7 @@ class Between:
 
 
 class _Drawn:
-    """The annotation: what stands in the brackets is read, checked and written as the option itself."""
+    """The annotation: each bound is parsed, validated and serialised like the option itself."""
 
     def __get_pydantic_core_schema__(self, source: Any, handler: GetCoreSchemaHandler) -> CoreSchema:
         return core_schema.no_info_wrap_validator_function(

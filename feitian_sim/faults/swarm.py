@@ -1,11 +1,11 @@
-"""Random faults for one seed of a check, by swarm testing: most families of faults are off, the others strike often.
+"""Random faults for one seed of a check, by swarm testing: most fault families are off, the others frequent.
 
 After Groce et al. ("Swarm testing", ISSTA 2012): a seed draws which families of faults are on, how strong, when and
 where, so that one kind of fault does not always hide another. A profile gives the probability of each family. All is
-drawn before the run, as lines of a scenario, so that a failing seed can be made smaller line by line.
+drawn before the run, as lines of a scenario, so that a failing seed can be shrunk line by line.
 
-All faults of the first phase end with it. Then a core with a majority of every group works for good, and the machines
-outside may stay broken for good.
+All faults of the first phase end with it. Then a core with a majority of every group stays healthy, and the machines
+outside may stay broken permanently.
 """
 
 from __future__ import annotations
@@ -252,7 +252,7 @@ def _narrow(draw: FaultSampler) -> Line:
 
 def _one_message(draw: FaultSampler) -> Line:
     one = draw.machine()
-    # Mostly between two members of a group, which have most to say to each other.
+    # Mostly between two members of a group, which exchange the most messages.
     fellows = [
         name for role in draw.targets.groups if one in draw.targets.roles[role] for name in draw.targets.roles[role]
     ]
@@ -290,7 +290,7 @@ def _runaway(draw: FaultSampler) -> Line:
     return {"kind": "process-runaway", **draw.when(2000, 50), "cores": draw.of((1, 4, 256)), "target": draw.process()}
 
 
-#: Each family with the function that draws one strike. The names are also those of random streams.
+#: Each family with the function that draws one injection. The names are also those of random streams.
 FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingProxyType(
     {
         "kill": _kill,
@@ -338,7 +338,7 @@ FAMILIES: Mapping[str, Callable[[FaultSampler], Line | list[Line]]] = MappingPro
         "forgetful": forgetful,
     }
 )
-#: Families that aim at groups that elect leaders. The swarm leaves them out: it strikes such groups often by chance.
+#: Families that aim at groups that elect leaders. The swarm leaves them out: it hits such groups often by chance.
 _AIMED = ("chairs", "crash-when-asked", "alone", "bridge", "forgetful")
 #: Families that need disks.
 _ON_DISKS = ("slow-disk", "torn", "io", "rot", "astray", "stale", "full")
@@ -358,7 +358,7 @@ _DISKS = ("slow-disk", "torn", "io", "crash", "crash-at", "rot")
 
 #: Share of a swarm's seeds that are crash-heavy: the hardest bugs need several crashes in a row.
 _CRASHING = 0.3
-#: Strikes of a family among which each of its kinds is found: the rarest, one in eight, is missed once in 10^11 times.
+#: Injections drawn per family to find all its kinds: the rarest, one in eight, is missed once in 10^11 times.
 _SAMPLES = 200
 #: Faults that lose the data of a member's disks and leave its machine running.
 _DISK_LOSSES = ("disk-wiped", "disk-lost-write", "disk-fail")
@@ -366,7 +366,7 @@ _DISK_LOSSES = ("disk-wiped", "disk-lost-write", "disk-fail")
 
 @dataclass(frozen=True, slots=True)
 class Profile:
-    """The probability of each family to be on, and the most strikes of one that is on."""
+    """The probability of each family to be on, and the maximum number of injections of an enabled family."""
 
     on: Mapping[str, float]
     strikes: int
@@ -394,7 +394,7 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
 
 
 def _can_strike(family: str, targets: FaultTargets) -> bool:
-    """Whether the cluster has what the family strikes."""
+    """Whether the cluster has targets for the family."""
     if family in _ON_DISKS and not targets.has_disks:
         return False
     if family in _ON_ROLE:
@@ -412,7 +412,7 @@ def _strike(family: str, draw: FaultSampler) -> list[Line]:
 
 
 def kinds_of_faults(profile: str, targets: FaultTargets, until_ns: int) -> set[str]:
-    """The kinds of faults that :func:`draw_faults` can draw; they are found by drawing many strikes of each family."""
+    """The kinds of faults that :func:`draw_faults` can draw, found by sampling many injections of each family."""
     families = {*PROFILES[profile].on, *(PROFILES["crash-heavy"].on if profile == "swarm" else ())}
     return {
         line["kind"]
@@ -462,9 +462,9 @@ def _broken_for_good(stream: Stream, machine: str, after_ns: int, patience_ns: i
     if draw < 0.6:
         direction = ("both", "in", "out")[stream.integer(3)]
         return {"kind": "network-partition", "at": at, "groups": [[machine]], "direction": direction}
-    # Away for longer than any election timeout: after a shorter absence it would still be the leader.
+    # Down for longer than any election timeout: after a shorter outage it would still be the leader.
     period = f"{int((0.25 + 0.2 * stream.uniform()) * patience_ns) // _MS}ms"
-    # It begins earlier, so that this machine does not lead when the core is whole.
+    # It starts earlier, so that this machine does not lead when the core is healed.
     at = f"{after_ns // 2 // _US}us"
     return {"kind": "network-flap", "at": at, "period": period, "down": 0.8, "target": target}
 
@@ -504,9 +504,9 @@ def draw_core(
 ) -> tuple[list[Line], tuple[str, ...]]:
     """The faults that last to the end, from ``after_ns`` on, and the machines of the core.
 
-    ``down_of(members)``: how many of so many members may be outside the core. ``patience_ns``: the time within which the
-    core must have settled. Every timeout of the scenario is well below it.
-    ``max_outside``: a limit for all groups together.
+    ``down_of(members)``: how many members of a group of that size may be outside the core. ``patience_ns``: the time
+    within which the core must have settled. Every timeout of the scenario is well below it. ``max_outside``: a limit for
+    all groups together.
     """
     outside: dict[str, None] = {}
     for role in targets.groups:

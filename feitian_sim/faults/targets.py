@@ -1,8 +1,8 @@
 """Selection of targets: from the conditions in the scenario to names of machines, disks, links, ... Pure.
 
 The candidates are the names for which all conditions of a target hold, in the order of the hardware. ``mode`` then
-selects one, some or all of them. When the scenario is read, :func:`check_target` refuses a target that matches nothing,
-and lists the names that exist. It also refuses a target that matches several names without a ``mode``: a silent default
+selects one, some or all of them. When the scenario is read, :func:`check_target` rejects a target that matches nothing,
+and lists the names that exist. It also rejects a target that matches several names without a ``mode``: a silent default
 would surprise one reader in two.
 """
 

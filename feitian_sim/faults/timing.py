@@ -1,10 +1,10 @@
-"""The times at which a fault strikes, computed from its trigger with keyed draws. Pure apart from its streams.
+"""The injection times of a fault, computed from its trigger with keyed draws. Pure apart from its streams.
 
-``at`` strikes once and ``every`` again and again, each later by a drawn ``jitter``. ``rate`` and ``distribution`` are
-renewal processes, one for each target. Their time runs while the target is in service and stops while it is down, so
-that a rate is per time in service (an annual failure rate is per disk-year of working disks). With ``together`` there
-is one process for all targets, whose time never stops. All draws are keyed by (fault, target, purpose, n), so that
-times and targets depend on no policy.
+``at`` injects once and ``every`` periodically, each delayed by a drawn ``jitter``. ``rate`` and ``distribution`` are
+renewal processes, one for each target. Their time runs while the target is in service and stops while it is down, so that
+a rate is per time in service (an annual failure rate is per disk-year of working disks). With ``together`` there is one
+process for all targets, whose time never stops. All draws are keyed by (fault, target, purpose, n), so that times and
+targets depend on no policy.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _BELOW_ONE = 1.0 - 2.0**-53
 
 
 def fixed_strike_ns(fault: Fault, number: int, streams: Streams) -> int | None:
-    """The time of the ``number``-th strike (from 0) of ``at`` or ``every``; None when there is none."""
+    """The time of the ``number``-th injection (from 0) of ``at`` or ``every``; None when there is none."""
     if fault.at is not None:
         planned_ns = fault.at if number == 0 else None
     elif fault.every is not None:
@@ -37,7 +37,7 @@ def fixed_strike_ns(fault: Fault, number: int, streams: Streams) -> int | None:
 
 
 def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: float | None = None) -> int:
-    """The time in service of ``target`` until ``rate`` or ``distribution`` strikes it next. Spends one draw.
+    """The time in service of ``target`` until its next failure by ``rate`` or ``distribution``. Spends one draw.
 
     ``survived``: for a target of the fault's ``age``, the share of the distribution that it has outlived.
     """
@@ -53,7 +53,7 @@ def time_in_service_ns(fault: Fault, target: str, streams: Streams, survived: fl
 
 
 def lasting_ns(duration: DurationDistribution | None, target: str, streams: Streams) -> int | None:
-    """The length of this strike on ``target``; None for ever. Spends one draw when there is a duration."""
+    """The duration of this injection on ``target``; None if permanent. Spends one draw when there is a duration."""
     if duration is None:
         return None
     return min(duration.sample(streams(target, "duration")), NEVER_NS)

@@ -1,9 +1,9 @@
-"""Failure traces: what a scenario says of one, and the formats of published ones, with their sources.
+"""Failure traces: their scenario configuration, and the formats of published ones, with their sources.
 
-* ``hpc-alpine``, ``hpc-campaign``: disk failures of two file systems of high-performance computers (Alpine, ORNL,
-  39 racks; Campaign, LANL), with rack, enclosure and slot. Alpine's slots repeat in the eight enclosures of a
-  rack, so an enclosure stands for a machine. Campaign also lists drives that were power-cycled and went on:
-  only rows whose Action is ``replacement`` are failures for good.
+* ``hpc-alpine``, ``hpc-campaign``: disk failures of two file systems of high-performance computers (Alpine, ORNL, 39
+  racks; Campaign, LANL), with rack, enclosure and slot. Alpine's slots repeat in the eight enclosures of a rack, so an
+  enclosure stands for a machine. Campaign also lists drives that recovered after a power cycle: only rows whose Action is
+  ``replacement`` are permanent failures.
 * ``alibaba-ssd``: tickets of failed SSDs; node_id and disk_id are unique over the fleet.
 * ``lanl``: node failures of LANL systems with the time that each was down; a system stands for a rack.
 """

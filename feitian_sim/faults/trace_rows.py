@@ -99,7 +99,7 @@ def _instant(text: str, time_format: TimeFormat) -> tuple[int, int]:
         if unit is not None:
             time_ns, offset = _exact_ns(Decimal(text) * unit), timedelta(0)
         else:
-            # Local times without an offset are taken as they stand: intervals across a clock change are off by an hour.
+            # Local times without an offset are taken literally: intervals across a clock change are off by an hour.
             moment = _us_time(text) if time_format == "us" else _iso_time(text)
             offset = moment.utcoffset() or timedelta(0)
             since = (moment.replace(tzinfo=UTC) - _EPOCH) - offset

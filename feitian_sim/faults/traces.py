@@ -1,18 +1,18 @@
-"""Failure traces: each row of a published failure log becomes a strike in the simulated cluster.
+"""Failure trace replay: each row of a published failure log becomes a fault in the simulated cluster.
 
-Every row is accounted for: it strikes, or it is dropped for a named reason. The rules that map the trace's disks and
+Every row is accounted for: it is injected, or it is dropped for a named reason. The rules that map the trace's disks and
 machines onto the cluster depend on the whole file and on nothing else, so that another window or policy moves no failure:
 
-* ``fold``: racks are numbered by first appearance in the file, machines by first appearance in their rack, disks
-  by first appearance in their machine; each number modulo the size of the cluster. Each wrap shifts the level
-  below by one, so that failures do not pile up on the first disks of the first machines. Every failure strikes; several
-  real disks may share one simulated disk, so the rate per disk rises with the trace's size.
-* ``cut``: the different values of each column are sorted (numbers by value); the cluster's racks, machines and
-  disks are the first of each, and failures of all others are dropped. For columns that number positions (slots),
-  this is a sample of the trace's disks with their own rate.
-* ``names``: the rows name the cluster's own machines and disks. A name that is not there makes a bad row.
+* ``fold``: racks are numbered by first appearance in the file, machines by first appearance in their rack, disks by first
+  appearance in their machine; each number modulo the size of the cluster. Each wrap shifts the level below by one, so
+  that failures do not pile up on the first disks of the first machines. Every failure is injected; several real disks may
+  share one simulated disk, so the rate per disk rises with the trace's size.
+* ``cut``: the different values of each column are sorted (numbers by value); the cluster's racks, machines and disks are
+  the first of each, and failures of all others are dropped. For columns that number positions (slots), this is a sample
+  of the trace's disks with their own rate.
+* ``names``: the rows name the cluster's own machines and disks. An unknown name makes a bad row.
 
-A row that strikes a disk that has failed already and is not yet replaced is absorbed, and counted, in the run.
+A row that hits a disk that has failed already and is not yet replaced has no effect in the run, and is counted.
 """
 
 from __future__ import annotations
@@ -50,7 +50,7 @@ class TraceStrike:
 
 @dataclass(frozen=True, slots=True)
 class TraceReading:
-    """The strikes of a trace and its dropped rows: ``rows`` = strikes + the sum of ``dropped``."""
+    """The injections of a trace and its dropped rows: ``rows`` = injections + the sum of ``dropped``."""
 
     file: str
     rows: int
@@ -70,9 +70,9 @@ def read_trace(
 ) -> TraceReading:
     """Read a trace for a cluster.
 
-    ``end_ns`` is the end of the run: rows that would strike later are dropped, and counted. ``ends``: whether the fault
-    has an end, which the trace may give. Raises ScenarioError for a missing file, for bad rows unless they are dropped,
-    and when nothing strikes.
+    ``end_ns`` is the end of the run: later rows are dropped, and counted. ``ends``: whether the fault has an end, which
+    the trace may give. Raises ScenarioError for a missing file, for bad rows unless they are dropped, and when no row is
+    injected.
     """
     known = _needed(resolved(config), unit, ends)
     path = find_data_file(known.file, base_dir, data_dirs, known.what_it_is)
@@ -119,7 +119,7 @@ def check_trace(config: TraceConfig, base_dir: Path | None, data_dirs: Sequence[
 
 
 def _needed(known: TraceFormat, unit: Unit, ends: bool) -> TraceFormat:
-    """The format without the columns that this fault does not read: the trace may lack them."""
+    """The format without the columns that this fault does not read: they may be missing from the trace."""
     unread: dict[str, Any] = {} if unit == "disk" else {"disk": ()}
     if not ends:
         unread["down_minutes"] = None
@@ -134,7 +134,7 @@ def _nothing_strikes(
     end_ns: int | None,
     dropped: Mapping[str, int],
 ) -> str:
-    """The message when no row strikes, with its remedy; ``struck`` would strike in another window or a longer run."""
+    """The message when no row is injected, with its remedy; ``struck``: rows for another window or a longer run."""
     reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda one: (-one[1], one[0]))]
     more = f", and {len(reasons) - _SHOWN} more reasons" if len(reasons) > _SHOWN else ""
     why = f"{', '.join(reasons[:_SHOWN])}{more}"

@@ -1,4 +1,4 @@
-"""Schedules the faults of a scenario: a trigger becomes timers, and a strike becomes facts and effects."""
+"""Schedules the faults of a scenario: a trigger becomes timers, and an injection becomes facts and effects."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ def install(
 ) -> list[InstalledFault]:
     """Schedule all faults. Raises ScenarioError for a trace that is missing or does not parse.
 
-    ``daemons`` is read again at each strike, so it may grow. ``duration_ns`` is the end of the run: rows of a trace that
-    would strike later are counted as dropped. ``leaders`` gives the leader's machine for each role that elects one.
+    ``daemons`` is read again at each injection, so it may grow. ``duration_ns`` is the end of the run: later rows of a
+    trace are counted as dropped. ``leaders`` gives the leader's machine for each role that elects one.
     ``explicit_until_ns``: faults of single messages prevent elision until this time, if they are all over by then. With
-    ``margin_ns`` they prevent it only while they last, and for so long before and after.
+    ``margin_ns`` they prevent it only while they last, and for that margin before and after.
     """
     context = FaultContext(sim, datacenter, daemons, leaders or {})
     if any(fault.strikes_messages for fault in faults):
@@ -62,7 +62,7 @@ def install(
 
 def _explicit_spans(faults: Sequence[Fault], until_ns: float, margin_ns: int | None) -> list[tuple[int, float]]:
     """The spans of time in which no message may be elided."""
-    # Where there is an injector, it also carries out the faults that strike all messages of a link.
+    # Where there is an injector, it also applies the faults that affect all messages of a link.
     spans = [_span(fault) for fault in faults if fault.strikes_messages or isinstance(fault, MessageFault)]
     if any(end_ns > until_ns for _, end_ns in spans):
         return [(0, math.inf)]
@@ -105,14 +105,14 @@ class InstalledFault:
         self.id = fault_id
 
     def start(self, data_dirs: Sequence[Path], base_dir: Path | None, duration_ns: int | None) -> None:
-        """Schedule the first strikes."""
+        """Schedule the first injections."""
         match self._fault.trigger:
             case "at" | "every":
                 self._schedule_fixed(0)
             case "trace":
                 self._schedule_trace(data_dirs, base_dir, duration_ns)
             case "message":
-                # It strikes when the message leaves, and emits its facts then.
+                # It takes effect when the message is sent, and emits its facts then.
                 self._context.striking = self.id
                 self._fault.begin(self._context, "", self._streams)
             case _:
@@ -173,7 +173,7 @@ class InstalledFault:
         target: Target | None = getattr(fault, "target", None)
         leader = context.leader(target.leader) if target is not None and target.leader is not None else None
         if target is not None and target.leader in context.leaders and leader is None:
-            # Without a leader at this moment there is nothing to strike.
+            # Without a leader at this moment there is no target.
             return ()
         names = where.servers if target is None else candidates(target, fault.unit, where, leader)
         return fault.strike_targets(names, where, self._streams("", "target"))
@@ -181,7 +181,7 @@ class InstalledFault:
     # --- what -------------------------------------------------------------------------------------
 
     def _strike(self, target: str, duration_ns: int | None, then: Callable[[], None] | None = None) -> None:
-        """Strike; ``then`` is called when the target is in service again."""
+        """Inject the fault; ``then`` is called when the target is in service again."""
         lasting = lasting_ns(self._fault.lasting, target, self._streams)
         severity = self._fault.severity(target, self._streams)
         fault = self._fault.model_copy(update=severity) if severity else self._fault

@@ -1,8 +1,8 @@
 """The client of Fuxi for other packages: it submits, watches and stops applications.
 
-Each call is repeated until a FuxiMaster answers it, also after a fail-over. An application is known by the name that
-its client gave it, so submitting it twice is the same as submitting it once. ``done`` gets the answer, or a text for a
-request that was refused. :meth:`FuxiClient.wait` makes any of them an event for a SimPy process.
+Each call is retried until a FuxiMaster answers it, also after a failover. An application is known by the name that its
+client gave it, so submission is idempotent. ``done`` gets the answer, or the reason if the request was rejected.
+:meth:`FuxiClient.wait` makes any of them an event for a SimPy process.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from feitian_sim.kuafu.client import CallEvent
 from feitian_sim.runtime.leader_election import LeaderDirectory
 from feitian_sim.runtime.leader_finder import LeaderFinder
 
-#: Gets the answer of the FuxiMaster, or the reason of its refusal.
+#: Gets the answer of the FuxiMaster, or the reason for a rejection.
 Done = Callable[[Any], object]
 _REFUSED = ("denied", "too-large")
 
 
 class Refused(str):
-    """The reason why the FuxiMaster refused a request."""
+    """The reason why the FuxiMaster rejected a request."""
 
     __slots__ = ()
 
@@ -40,7 +40,7 @@ class FuxiClient:
     def submit(
         self, app: str, kind: Kind, description: Any, done: Done, *, group: str = "", size_bytes: int = 4096
     ) -> None:
-        """Submit an application; ``done(Submitted)`` when the FuxiMaster has written it down."""
+        """Submit an application; ``done(Submitted)`` when the FuxiMaster has persisted it."""
         self._ask(Submit(app, kind, self.user, description, size_bytes, group), self._config.call, done)
 
     def stop(self, app: str, done: Done) -> None:

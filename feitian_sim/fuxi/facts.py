@@ -11,7 +11,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("fuxi.app_submitted")
 class AppSubmitted(Fact):
-    """The FuxiMaster has written an application down and will run it."""
+    """The FuxiMaster has persisted an application and will run it."""
 
     app: str
     app_kind: str
@@ -20,7 +20,7 @@ class AppSubmitted(Fact):
 
 @fact("fuxi.app_started")
 class AppStarted(Fact):
-    """An application master has registered. ``waited_ns``: since it was to be started."""
+    """An application master has registered. ``waited_ns``: time since its start became due."""
 
     app: str
     machine: str
@@ -40,7 +40,7 @@ class AppMasterEnded(Fact):
 
 @fact("fuxi.app_ended")
 class AppEnded(Fact):
-    """An application has ended, and the FuxiMaster has written that down. ``ran_ns``: since it was submitted."""
+    """An application has ended, and the FuxiMaster has persisted that. ``ran_ns``: time since submission."""
 
     app: str
     ok: bool
@@ -50,8 +50,10 @@ class AppEnded(Fact):
 
 @fact("fuxi.master_ready")
 class MasterReady(Fact):
-    """A new FuxiMaster has begun to grant. ``rebuild_ns``: since it was elected; ``heard``: Tubos that have reported
-    until then."""
+    """A new FuxiMaster has started granting resources.
+
+    ``rebuild_ns``: time since its election; ``heard``: number of Tubos that had reported by then.
+    """
 
     machine: str
     epoch: int
@@ -61,7 +63,7 @@ class MasterReady(Fact):
 
 @fact("fuxi.master_stopped")
 class MasterStopped(Fact):
-    """A FuxiMaster serves no more: it has died, or another may have been elected."""
+    """A FuxiMaster has stopped serving: it has died, or another may have been elected."""
 
     machine: str
     epoch: int
@@ -100,8 +102,7 @@ class MachineEnabled(Fact):
 
 @fact("fuxi.machine_drained")
 class MachineDrained(Fact):
-    """The operator has learned that a machine that it had drained holds no work any more. ``start_ns``: when it gave the
-    order."""
+    """The operator has learned that a drained machine is empty. ``start_ns``: when it requested the drain."""
 
     machine: str
     start_ns: int
@@ -143,9 +144,9 @@ class PackageFetched(Fact):
     took_ns: int
 
 
-# Samples: resources, queues and shares, as the Fuxi paper draws them (VLDB 2014, fig. 10). They are taken whenever the
-# scenario samples, and change nothing. The gaps between ``planned``, ``obtained`` and ``used`` are messages under way and
-# processes that are starting or ending.
+# Samples: resources, queues and shares, as the Fuxi paper plots them (VLDB 2014, fig. 10). They are taken whenever the
+# scenario samples, and have no side effects. The gaps between ``planned``, ``obtained`` and ``used`` are messages in
+# flight and processes that are starting or ending.
 
 
 @fact("fuxi.usage", canonical=False)
@@ -175,8 +176,10 @@ class UsageSampled(Fact):
 
 @fact("fuxi.units_wanted", canonical=False)
 class UnitsWanted(Fact):
-    """At the end of a run: an application waits for ``count`` of a unit (0: its master). ``why``: what it asks for and
-    why it does not get it; ``for_ever``: the reason stays, whichever applications end."""
+    """At the end of a run: an application waits for ``count`` of a unit (0: its master).
+
+    ``why``: the request and the reason it is pending; ``for_ever``: it stays pending even if other applications end.
+    """
 
     app: str
     unit: int
@@ -209,8 +212,10 @@ class QuotaSampled(Fact):
 
 @fact("fuxi.quota_restored", canonical=False)
 class QuotaRestored(Fact):
-    """A quota group has what it wants and is guaranteed again, to within 2 % of the cell; it had less since
-    ``start_ns``."""
+    """A quota group has regained its guaranteed share, capped by its demand, to within 2 % of the cell.
+
+    It had less since ``start_ns``.
+    """
 
     group: str
     start_ns: int
@@ -218,8 +223,10 @@ class QuotaRestored(Fact):
 
 @fact("fuxi.asked_back", canonical=False)
 class UnitsAskedBack(Fact):
-    """An application above its fair share was asked to give units back between two instances; negative: no longer,
-    since they may be preempted for a request with a better right."""
+    """An application above its fair share was requested to return units between two instances.
+
+    A negative count withdraws the request, since the units may be preempted for a request that takes precedence.
+    """
 
     app: str
     unit: int
@@ -232,8 +239,10 @@ class UnitsAskedBack(Fact):
 
 @fact("fuxi.granted", canonical=False, detail=True)
 class UnitsGranted(Fact):
-    """Units of an application were granted on a machine; negative: taken back. ``why``: the reason for taking back,
-    else empty."""
+    """Units were granted to an application on a machine, or revoked if the count is negative.
+
+    ``why``: the reason for revoking, else empty.
+    """
 
     app: str
     unit: int

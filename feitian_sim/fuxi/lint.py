@@ -81,7 +81,7 @@ def jobs_fit_a_machine(draft: LintContext) -> Iterator[Problem]:
 
 
 def service_workers(draft: LintContext) -> Iterator[tuple[KeyPath, str, Mapping[str, int]]]:
-    """The workers that services get from Fuxi: the key of their resources, the service, and the amounts of one."""
+    """The workers that services get from Fuxi: resource key path, service name, and resources per worker."""
     for service, section in draft.sections().items():
         if isinstance(section, RunsWorkers):
             path, amounts = section.worker_resources(draft.cluster)
@@ -118,7 +118,7 @@ def _too_large(asked: Mapping[str, int], there: Sequence[Vector], dimensions: Di
     asked = dimensions.with_known_models(asked)
     for resource, amount in asked.items():
         if is_refused and resource.startswith(gpu_of("")):
-            # That there are too few of any model was said.
+            # The shortage has already been reported for GPUs of any model.
             continue
         place = dimensions.names.index(resource) if resource in dimensions.names else -1
         most = max(capacity[place] for capacity in there) if place >= 0 else 0
@@ -148,7 +148,7 @@ def packages_are_somewhere(draft: LintContext) -> Iterator[Problem]:
 
 
 def _packages(draft: LintContext, path: KeyPath, load: Any) -> Iterator[tuple[KeyPath, Any]]:
-    """Each package that a load's workers need, and where it stands."""
+    """Each package that a load's workers need, with its key path."""
     yield (*path, "package"), getattr(load, "package", "")
     for number, choice in enumerate(getattr(load, "jobs", ())):
         job = _place_of_job(draft, (*path, "jobs", number))

@@ -1,7 +1,7 @@
 """Fuxi's processes on one machine: its process table, its Tubo, its worker runtime, its application masters.
 
 The table is kept by the machine's operating system, and lasts while the machine is up. Application masters come and go,
-so for faults one daemon stands for all those of the machine: killing it kills them.
+so for fault injection one daemon represents all those on the machine: killing it kills them.
 """
 
 from __future__ import annotations

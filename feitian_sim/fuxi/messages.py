@@ -1,10 +1,9 @@
 """Messages between FuxiMasters, application masters, Tubos and clients. Each docstring names sender and receiver.
 
-Counts in incremental messages may be negative. ``epoch`` is the number of the elected FuxiMaster, ``attempt`` that of
-an application master's process. Both only grow, and a process that knows a later one refuses messages of an earlier
-one. ``seq`` numbers the incremental messages between two processes from 1 on, anew with each epoch, attempt or
-incarnation. A process that finds a gap asks for the full state (``Registered`` with ``resync``, :class:`Hello`,
-:class:`Register`).
+Counts in incremental messages may be negative. ``epoch`` is the number of the elected FuxiMaster, ``attempt`` that of an
+application master's process. Both are monotonic, and a process that knows a later one rejects messages of an earlier one.
+``seq`` numbers the incremental messages between two processes, restarting at 1 with each epoch, attempt or incarnation. A
+process that finds a gap requests the full state (``Registered`` with ``resync``, :class:`Hello`, :class:`Register`).
 """
 
 from __future__ import annotations
@@ -43,7 +42,7 @@ class Submit:
 
 @record
 class Submitted:
-    """FuxiMaster to client: the application is written down and will run."""
+    """FuxiMaster to client: the application is persisted and will run."""
 
     app: str
 
@@ -87,9 +86,9 @@ class Status:
 
 @record
 class ChangeMachines:
-    """Operator to FuxiMaster: drain these machines, or return them to service. Twice is the same as once.
+    """Operator to FuxiMaster: drain these machines, or return them to service. Idempotent.
 
-    A drained machine gets no new work, and the work that it has ends there or moves away.
+    A drained machine gets no new work, and its existing work ends there or moves away.
     """
 
     machines: tuple[str, ...]
@@ -103,7 +102,7 @@ class ChangeMachines:
 
 @record
 class MachinesChanged:
-    """FuxiMaster to operator: the order is written down, except for the machines of ``refused``, with reasons."""
+    """FuxiMaster to operator: the command is persisted, except for the machines of ``refused``, with reasons."""
 
     refused: tuple[tuple[str, str], ...] = ()
 
@@ -239,8 +238,10 @@ class News:
 
 @record
 class Heard:
-    """The answer to heartbeats, news and incremental messages of the right epoch and number; ``resync`` asks for the
-    full state instead."""
+    """Acknowledges heartbeats, Tubo updates and incremental messages of the right epoch and sequence number.
+
+    ``resync`` requests the full state instead.
+    """
 
     epoch: int
     resync: bool = False

@@ -1,4 +1,4 @@
-"""Metrics of Fuxi: jobs, resources, decisions, fail-overs and failures."""
+"""Metrics of Fuxi: jobs, resources, decisions, failovers and failures."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def _quota_wait(tables: Tables) -> Measured:
     return waits.longest() if waits else 0.0
 
 
-# Decisions and fail-overs
+# Decisions and failovers
 
 
 def _decisions(tables: Tables) -> dict[str, Column]:

@@ -1,7 +1,7 @@
-"""The operator of Fuxi: has machines drained and returned to service, and learns when they hold no work any more.
+"""The operator of Fuxi: drains machines, returns them to service, and learns when they are empty.
 
-It is a client of the FuxiMaster with a permission of its own. A drain that has not ended is in the list of unfinished
-work, with what it waits for.
+It is a client of the FuxiMaster with its own permission. A drain in progress is in the list of unfinished work, with what
+it waits for.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ from feitian_sim.runtime.leader_finder import LeaderFinder
 from feitian_sim.runtime.order_queue import OrderQueue
 from feitian_sim.runtime.retry import send_until_answered
 
-#: Called with the name of a machine, and why the order was refused for it; empty when it was carried out.
+#: Called with the name of a machine and the reason the command was rejected for it; empty if it was executed.
 Done = Callable[[str, str], object]
 
 
 class _Drain:
-    """A drain that has been ordered and has not ended."""
+    """A drain that has been requested and has not ended."""
 
     __slots__ = ("done", "number", "start_ns")
 
@@ -35,7 +35,7 @@ class _Drain:
 
 
 class FuxiOperator:
-    """The operator's process with this endpoint. Ordering twice is the same as once, so a successor may order again."""
+    """The operator's process with this endpoint. Commands are idempotent, so a successor may resend them."""
 
     def __init__(self, endpoint: Endpoint, directory: LeaderDirectory, config: FuxiConfig) -> None:
         self._sim = endpoint.sim
@@ -54,7 +54,7 @@ class FuxiOperator:
         self._order(ChangeMachines(tuple(machines), "drain"), self._await, done)
 
     def return_to_service(self, machines: Sequence[str], done: Done) -> None:
-        """Return machines to service, drained or not yet; ``done(machine, "")`` for each when that is written down."""
+        """Return machines to service, drained or not yet; ``done(machine, "")`` for each once that is durable."""
         for machine in machines:
             self._forget(machine)
         self._order(ChangeMachines(tuple(machines), "return"), lambda machine: done(machine, ""), done)
@@ -75,7 +75,7 @@ class FuxiOperator:
         self._orders.give(partial(self._finder.call, order, self._config.call), answered, denied)
 
     def _await(self, machine: str) -> None:
-        """Ask about a drain until it has ended, unless the machine was returned meanwhile."""
+        """Poll a drain until it has ended, unless the machine was returned meanwhile."""
         drain = self._drains.get(machine)
         if drain is None:
             return

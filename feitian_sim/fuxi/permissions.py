@@ -1,7 +1,7 @@
 """The permission that each message of Fuxi needs: one on an application, or being a module of Fuxi.
 
-A user may submit, ask about and stop applications; the FuxiMaster also refuses a user who submits in another user's
-name. Messages between FuxiMasters, Tubos, workers and application masters are for modules of the platform alone.
+A user may submit, query and stop applications; the FuxiMaster also rejects a user who submits in another user's name.
+Messages between FuxiMasters, Tubos, workers and application masters are for modules of the platform alone.
 """
 
 from __future__ import annotations

@@ -19,8 +19,7 @@ from feitian_sim.fuxi.worker_messages import Result, WorkerSpec
 from feitian_sim.hardware import Daemon
 from feitian_sim.kernel import Owner, Timer
 
-#: States of a process: it waits for an allowance; its package or its start is under way; it runs; it is being ended; it
-#: has ended.
+#: Process states: waiting for an allowance; fetching its package or starting; running; being ended; ended.
 WAITING, STARTING, RUNNING, ENDING, GONE = range(5)
 
 
@@ -53,7 +52,7 @@ class WorkerProcess(Process):
         super().__init__(app, unit, number, asked_ns)
         self.spec = spec
         self.fetched_ns = 0
-        #: What its work sees of it; made by the runtime with the first work.
+        #: The context passed to its work; created by the runtime with the first work.
         self.context: Any = None
         #: The work that it is doing, None while it is idle, and the work that waits, by piece.
         self.piece: Any = None
@@ -83,9 +82,9 @@ class ProcessCounts:
     __slots__ = ("ending", "held")
 
     def __init__(self) -> None:
-        #: Of all that exist.
+        #: Resources of all existing processes.
         self.held: defaultdict[int, int] = defaultdict(int)
-        #: Of the workers among them that are being ended.
+        #: Resources of the workers among them that are being ended.
         self.ending: defaultdict[int, int] = defaultdict(int)
 
 
@@ -144,12 +143,12 @@ class UnitHere:
         return idle
 
     def add_held(self, count: int) -> None:
-        """So many more processes exist; negative: fewer."""
+        """Add ``count`` to the number of existing processes; may be negative."""
         self.held += count
         _add(self.app.counts.held, self.vector, count)
 
     def add_ending(self, count: int) -> None:
-        """So many more processes are being ended; negative: fewer."""
+        """Add ``count`` to the number of processes being ended; may be negative."""
         self.ending += count
         if self.number:
             _add(self.app.counts.ending, self.vector, count)
@@ -223,8 +222,8 @@ class ProcessTable:
 
     def __init__(self) -> None:
         self.apps: dict[str, AppHere] = {}
-        # Applications that may have something here. For the others little is kept but used numbers, and their number
-        # only grows, so searches leave them out.
+        # Applications that may be active here. The others keep little but used worker numbers, and they accumulate, so
+        # searches skip them.
         self._live: dict[AppHere, None] = {}
         self._serial = 0
         #: The last FuxiMaster that has called this machine, and the last of its numbered allowances.
@@ -244,7 +243,7 @@ class ProcessTable:
         self.counts = ProcessCounts()
 
     def on_change(self) -> None:
-        """Notify the observers: the table or the Tubo's news may have changed."""
+        """Notify the observers: the table or the Tubo's pending updates may have changed."""
         for observer in self.observers:
             observer()
 
@@ -279,7 +278,7 @@ class ProcessTable:
 
     @property
     def live(self) -> list[AppHere]:
-        """All applications that have anything here, and some that have not, in the order in which they became known."""
+        """All applications that are active here, and possibly some idle ones, in the order they became known."""
         return sorted(self._live, key=_by_serial)
 
     @property

@@ -1,11 +1,11 @@
 """Resource vectors: what a machine has and what a process needs, as integers in a fixed order of dimensions.
 
 CPU is in thousandths of a core, memory and local storage are in bytes, and any number of named virtual resources
-(licences, slots of concurrency) are in whole units. GPUs are in thousandths of a card; a cell whose machines have none
-has no such dimension. A process that needs cards of one model needs as much of ``gpu.MODEL`` beside. One that accepts
-several models needs 1 of ``gpu-other-than.MODEL`` for each model that it does not accept; machines with GPUs of another
-model have plenty of that. All decisions add and compare these tuples only, so no rounding can fill a machine beyond its
-capacity.
+(licences, slots of concurrency) are in whole units. GPUs are in thousandths of a GPU; a cell whose machines have none has
+no such dimension. A process that needs GPUs of one model also needs the same amount of ``gpu.MODEL``. A process that
+accepts several models needs 1 of ``gpu-other-than.MODEL`` for each model that it does not accept; machines with GPUs of
+another model have plenty of that. All decisions add and compare these tuples only, so no rounding can fill a machine
+beyond its capacity.
 """
 
 from __future__ import annotations
@@ -24,11 +24,11 @@ PHYSICAL = (CPU, MEMORY, STORAGE)
 GPU = "gpu"
 #: The amount of ``gpu-other-than.MODEL`` on machines with GPUs of another model: more than they ever run processes.
 PLENTY = 1_000_000
-#: In one core.
+#: Millicores in one core.
 MILLICORES = 1000
 #: Thousandths in one GPU.
 CARD = 1000
-#: With so many models in a cell, a process that accepts several accepts all.
+#: With at most this many GPU models in a cell, a process that accepts several accepts all.
 _CHOICE = 2
 
 
@@ -64,9 +64,9 @@ class Dimensions:
         return (0,) * len(self.names)
 
     def vector(self, amounts: Mapping[str, int]) -> Vector:
-        """The vector of named amounts; resources that are not named are 0. Of several models of GPUs any will do.
+        """The vector of named amounts; unnamed resources are 0. If several GPU models are named, any will do.
 
-        Raises KeyError for a resource that the cell lacks.
+        Raises KeyError for a resource that the cell does not have.
         """
         amounts = self.with_known_models(amounts)
         models = _models(amounts)
@@ -106,7 +106,7 @@ def _models(amounts: Mapping[str, int]) -> list[str]:
 
 
 def gpus_in_words(thousandths: int) -> str:
-    """An amount of GPUs as messages say it: ``1 GPU``, ``0.5 GPUs``."""
+    """Format an amount of GPUs for messages: ``1 GPU``, ``0.5 GPUs``."""
     return "1 GPU" if thousandths == CARD else f"{thousandths / CARD:g} GPUs"
 
 

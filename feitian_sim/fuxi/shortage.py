@@ -1,4 +1,4 @@
-"""Explains in words why a request waits for resources: what it asks for, and why it does not get it. Pure."""
+"""Explains why a resource request is pending: what it needs, and why that is not granted. Pure."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def shortages(context: MasterContext) -> Iterator[UnitsWanted]:
 
 
 def _why(context: MasterContext, one: Waiting, masters: str) -> tuple[str, bool]:
-    """The reason, and whether it stays whichever applications end."""
+    """The reason, and whether it persists even if other applications end."""
     asked = amounts(context, one.vector) + (" for its master" if one.unit == 0 else "")
     usable = [machine for machine in context.machines if machine.standing == "up" and not machine.disabled]
     usable = [machine for machine in usable if machine.index not in one.avoid]
@@ -39,7 +39,7 @@ def _why(context: MasterContext, one: Waiting, masters: str) -> tuple[str, bool]
 
 
 def _held_by_masters(context: MasterContext) -> str:
-    """Says so if application masters hold at least half of all cores: they leave too little for workers."""
+    """A hint if application masters hold at least half of all cores, leaving too little for workers; else empty."""
     scheduler = context.scheduler
     there = range(len(context.machines))
     count = sum(held for index in there for _, unit, _, held, _ in scheduler.on_machine(index) if unit == 0)
@@ -50,7 +50,7 @@ def _held_by_masters(context: MasterContext) -> str:
 
 
 def amounts(context: MasterContext, vector: Vector) -> str:
-    """A resource vector in words."""
+    """Format a resource vector as text."""
     parts = []
     for name, amount in zip(context.scheduler.dimensions.names, vector, strict=True):
         if name == CPU and amount:

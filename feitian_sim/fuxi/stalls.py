@@ -1,8 +1,8 @@
-"""Jobs, services and drains that made no progress for long before the end of a run, and what they wait for.
+"""Stall detection: jobs, services and drains without progress near the end of a run, and what they wait for.
 
-A job makes progress when the job, a task or an instance begins or ends, and while an instance runs. A job that waits
-for resources is not stalled while other jobs make progress: they will end and free theirs, unless the reason stays
-whichever jobs end. A drain that has not ended is stalled if it began long ago.
+A job makes progress when the job, a task or an instance starts or ends, and while an instance runs. A job that waits for
+resources is not stalled while other jobs make progress: they will end and free theirs, unless the reason persists
+whichever jobs end. An unfinished drain is stalled if it started long ago.
 """
 
 from __future__ import annotations
@@ -85,7 +85,7 @@ def _waits_of_jobs(tables: Tables) -> dict[str, str]:
 
 
 def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
-    """The time of the last progress of each of these jobs, which have been there since then."""
+    """The time of the last progress of each job; ``since_s``: the jobs and their submission times."""
     last = dict(since_s)
     for kind, name in _MOVES.items() if last else ():
         columns = tables.columns(kind)
@@ -99,7 +99,7 @@ def _last_moves(tables: Tables, since_s: dict[str, float]) -> dict[str, float]:
 def _services(
     tables: Tables, before_s: float, wanted: Mapping[str, tuple[float, str, bool]], no_master: str
 ) -> Iterator[tuple[float, str]]:
-    """Since when each service has lacked a worker or has had keys that no worker serves, and the reason."""
+    """Since when each service has been missing a worker or has had unserved keys, and the reason."""
     for app, submitted_s in wanted_services(tables).items():
         since_s, why, _ = wanted.get(app, (0.0, "", False))
         gaps = unserved(tables, app)

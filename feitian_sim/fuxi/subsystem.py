@@ -1,4 +1,4 @@
-"""Fuxi in the table of subsystems."""
+"""Fuxi's entry in the table of subsystems."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ class MemoryOverused(Fact):
 
 @fact("fuxi.worker_ordered", canonical=False, detail=True)
 class WorkerOrdered(Fact):
-    """A Tubo has taken an order to start a worker, or to stop it."""
+    """A Tubo has accepted a command to start a worker, or to stop it."""
 
     machine: str
     app: str
@@ -49,7 +49,7 @@ class WorkerOrdered(Fact):
 
 @fact("fuxi.end_unheard", canonical=False, detail=True)
 class EndUnheard(Fact):
-    """The end of a process was not heard at once: its ``tubo`` was down, or its ``application`` did not answer."""
+    """The end of a process was not reported at once: its ``tubo`` was down, or its ``application`` did not answer."""
 
     machine: str
     app: str
@@ -58,7 +58,7 @@ class EndUnheard(Fact):
 
 @fact("fuxi.work_begun", canonical=False, detail=True)
 class WorkBegun(Fact):
-    """A worker has begun a piece of work; for a job ``task/instance/attempt``."""
+    """A worker has started a piece of work; for a job ``task/instance/attempt``."""
 
     machine: str
     app: str
@@ -94,7 +94,7 @@ class PieceStored(Fact):
 
 @fact("fuxi.package_unpacked", canonical=False, detail=True)
 class PackageUnpacked(Fact):
-    """A package of so many pieces has been unpacked where it lies."""
+    """A package of ``pieces`` pieces has been unpacked on its disk."""
 
     machine: str
     disk: str
@@ -115,7 +115,7 @@ class PackageUsed(Fact):
 
 @fact("fuxi.piece_handed_on", canonical=False, detail=True)
 class PieceHandedOn(Fact):
-    """A machine begins to send a piece of a package to another."""
+    """A machine starts sending a piece of a package to another."""
 
     machine: str
     package: str
@@ -188,8 +188,7 @@ class Adjusted(Fact):
 
 @fact("fuxi.group_stands", canonical=False, detail=True)
 class GroupStands(Fact):
-    """A quota group at such a moment: what it uses, without units that are being preempted; what is reserved for it
-    besides; and its guaranteed amount."""
+    """A quota group after an adjustment: usage without preempted units, reservations, and guaranteed minimum."""
 
     group: str
     stays: str
@@ -199,7 +198,7 @@ class GroupStands(Fact):
 
 @fact("fuxi.machine_free", canonical=False, detail=True)
 class MachineFree(Fact):
-    """The free resources of a machine at such a moment. ``coming``: the same with units that are being returned."""
+    """The free resources of a machine after an adjustment. ``coming``: including units that are being returned."""
 
     machine: str
     vector: str
@@ -208,8 +207,7 @@ class MachineFree(Fact):
 
 @fact("fuxi.group_holds", canonical=False, detail=True)
 class GroupHolds(Fact):
-    """The units that workers of a quota group may keep on a machine at such a moment; application masters do not
-    count."""
+    """The units that a quota group's workers may keep on a machine after an adjustment, without masters."""
 
     machine: str
     group: str
@@ -218,8 +216,10 @@ class GroupHolds(Fact):
 
 @fact("fuxi.unit_waits", canonical=False, detail=True)
 class UnitWaits(Fact):
-    """A request that waits at such a moment. ``room``: how many its quota group may be granted; -1: any number.
-    ``avoid``: machines, separated by spaces. ``unclaimed``: for how many of them no resources are reserved."""
+    """A request that waits after an adjustment. ``room``: how many its quota group may be granted; -1: any number.
+
+    ``avoid``: machines, separated by spaces. ``unclaimed``: how many of the units have no reservation.
+    """
 
     app: str
     unit: int
@@ -232,8 +232,10 @@ class UnitWaits(Fact):
 
 @fact("fuxi.disabled_counted", canonical=False, detail=True)
 class DisabledCounted(Fact):
-    """All disabled machines, separated by spaces, and how many may be disabled; when a FuxiMaster begins to serve and
-    after changes."""
+    """All disabled machines, separated by spaces, and the maximum number that may be disabled.
+
+    Emitted when a FuxiMaster starts serving and after changes.
+    """
 
     epoch: int
     machines: str

@@ -201,7 +201,7 @@ class FuxiCell:
     # For other subsystems and loads
 
     def client(self, machine: Machine, user: str, owner: Owner | None = None) -> FuxiClient:
-        """A user's process on a machine: it submits applications, and is told when they end."""
+        """A user's process on a machine: it submits applications, and is notified when they end."""
         self._clients += 1
         name = f"fuxi.client.{user}#{self._clients}"
         owner = owner or self._sim.owner(name)

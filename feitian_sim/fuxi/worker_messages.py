@@ -25,10 +25,9 @@ class WorkerSpec:
 
 @record
 class StartWorkers:
-    """Application master to Tubo: start workers of one unit; the numbers are the application's. Sending it twice is the
-    same as once.
+    """Application master to Tubo: start workers of one unit; the numbers are the application's. Idempotent.
 
-    ``work``: the first work of some of them, begun as soon as they are ready; their results are the only sign that they
+    ``work``: the first work of some of them, started as soon as they are ready; their results are the only sign that they
     are ready.
     """
 
@@ -81,7 +80,7 @@ class WorkersReady:
 
 @record
 class WorkersGone:
-    """Tubo to application master: workers that were not told to end have ended or never came up, with the reason.
+    """Tubo to application master: workers have exited unexpectedly or never started, with the reason.
 
     ``unused``: allowances of the unit that no process used for too long, and that the Tubo has given back. Answered by
     ``Heard``.
@@ -103,10 +102,11 @@ class WorkersGone:
 @record
 class Assign:
     """Application master to worker runtime: give workers their next work. ``work`` is made by the application's code.
+
     ``forget``: pieces whose results need not be kept any more, as in :class:`Forget`.
 
     A worker that gets several pieces does them one after the other, as a batch. It reports their results together when
-    all are done, one has failed, or ``batch_ns`` is over, and then hands back those that it has not begun.
+    all are done, one has failed, or ``batch_ns`` is over, and then hands back those that it has not started.
 
     It is a call of its own, or the answer to the workers' :class:`WorkersReady` or :class:`Results`.
     """
@@ -170,8 +170,7 @@ class Forget:
 
 @record
 class Recall:
-    """Application master to worker runtime: end the batches of these workers, so that they hand back what they have not
-    begun."""
+    """Application master to worker runtime: end these workers' batches, so that they hand back unstarted work."""
 
     app: str
     attempt: int

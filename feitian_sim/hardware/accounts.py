@@ -1,16 +1,16 @@
-"""Accounts: what the operating system of a machine counts of its processes, its disks and its network card.
+"""Resource accounting: the counters that a machine's operating system keeps for its processes, disks and NIC.
 
-They are counters since the start, as in ``/proc``: who reads them takes the difference. They are kept only where
-something reads them (``DataCenter(measured=True)``): in other runs there is no account, and nothing is counted.
+They are cumulative counters, as in ``/proc``: readers take the difference. They are kept only where something reads them
+(``DataCenter(measured=True)``): in other runs there is no account, and nothing is counted.
 
-Work is booked to the process that it belongs to: that of a part of a process to the whole, that of an application's
-processes to the daemon under which they run. What belongs to no process of the machine (a client of a load) is booked
-under the empty role. The processes of one role on one machine have one account. Bytes that a process elsewhere reads
-from or writes to a disk of the machine are booked to the process that keeps data on it (:attr:`Machine.storage_role`).
+Work is charged to the process that it belongs to: that of a part of a process to the whole, that of an application's
+processes to the daemon under which they run. Work of no process of the machine (a client of a load) is charged to the
+empty role. The processes of one role on one machine have one account. Bytes that a remote process reads from or writes to
+a disk of the machine are charged to the process that stores data on it (:attr:`Machine.storage_role`).
 
-Bulk transfers are booked when they end, and those under way when somebody reads (:meth:`MachineAccount.settle`).
-Transfers that stand for those of a whole rack (bundles of a shuffle) cross no single card or disk, and are on no account.
-Elided heartbeats are not either: they are not sent.
+Bulk transfers are charged when they end, and those in flight when the counters are read (:meth:`MachineAccount.settle`).
+Transfers that represent those of a whole rack (bundles of a shuffle) cross no single NIC or disk, and are on no account.
+Nor are elided heartbeats: they are not sent.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class ProcessAccount:
     )  # fmt: skip
 
     def __init__(self, sim: Simulation) -> None:
-        #: Processor time, in thousandths of a core times nanoseconds.
+        #: CPU time, in thousandths of a core times nanoseconds.
         self.cpu = TimeIntegral(sim)
         #: Bytes read from and written to disks.
         self.disk_bytes = 0
@@ -73,7 +73,7 @@ class DiskAccount:
         self.latency_ns = 0
 
     def moved(self, owner: Owner, size_bytes: int) -> None:
-        """A process reads or writes so many bytes."""
+        """Record that a process reads or writes ``size_bytes``."""
         self._machine.of(owner).disk_bytes += size_bytes
 
     def transferred(self, owner: Owner | None, size_bytes: int) -> None:
@@ -96,7 +96,7 @@ class DiskAccount:
 
 
 class _Transfer:
-    """A bulk transfer under way, as one machine sees it: the links that it crosses here, and what is booked of it."""
+    """A bulk transfer in flight, as one machine sees it: its links here, and the bytes already charged."""
 
     __slots__ = ("booked_bytes", "comes", "disks", "heads", "process", "sends")
 
@@ -130,18 +130,18 @@ class MachineAccount:
         #: By role.
         self.processes: dict[str, ProcessAccount] = {}
         self._owners: dict[Owner, ProcessAccount] = {}
-        #: Jobs that have begun on a core, and the sum of the times for which they had waited for one.
+        #: Jobs that have started on a core, and the sum of their waiting times.
         self.jobs = 0
         self.waited_ns = 0
-        #: Messages that left through the network card, and how many of them had been sent before.
+        #: Messages that left through the NIC, and how many of them were retransmissions.
         self.messages = 0
         self.resent = 0
-        #: Bytes of messages and bulk transfers through the network card.
+        #: Bytes of messages and bulk transfers through the NIC.
         self.sent_bytes = 0
         self.received_bytes = 0
-        # The links of the network card: out and in.
+        # The links of the NIC: out and in.
         self._card = network.topology.pairs[f"{machine.name}/nic"]
-        #: The bulk transfers under way that cross the machine.
+        #: The bulk transfers in flight that cross the machine.
         self.flows: dict[Flow, _Transfer] = {}
         self._settled_ns = -1
 
@@ -157,7 +157,7 @@ class MachineAccount:
         return self._owners.get(owner) or self._meet(owner)
 
     def of_disk_user(self, owner: Owner | None) -> ProcessAccount:
-        """The account for an owner's transfers to and from disks: for one elsewhere, that of the storage role."""
+        """The account for an owner's disk transfers; for a remote owner, that of the storage role."""
         account = self.process("") if owner is None else self.of(owner)
         return self.process(self._machine.storage_role) if account is self.processes.get("") else account
 
@@ -173,7 +173,7 @@ class MachineAccount:
 
     @property
     def cpu(self) -> int:
-        """Processor time of all processes, in thousandths of a core times nanoseconds."""
+        """CPU time of all processes, in thousandths of a core times nanoseconds."""
         return sum([process.cpu.total for process in self.processes.values()])
 
     def began(self, job: Job) -> None:
@@ -189,8 +189,7 @@ class MachineAccount:
         job.account.cpu.change(-ONE)
 
     def did(self, role: str, cpu_ns: int, sent: Sequence[int]) -> None:
-        """Book work that had no event of its own: processor time of a process, and messages of these sizes that it
-        sent."""
+        """Charge work that had no event of its own: CPU time of a process, and sent messages of these sizes."""
         account, sent_bytes = self.process(role), sum(sent)
         account.cpu.add(cpu_ns * ONE)
         account.sent_bytes += sent_bytes
@@ -198,10 +197,10 @@ class MachineAccount:
         self.messages += len(sent)
         self.sent_bytes += sent_bytes
 
-    # Network card and disks
+    # NIC and disks
 
     def begin(self, flow: Flow) -> None:
-        """A bulk transfer that may cross the machine has begun."""
+        """A bulk transfer that may cross the machine has started."""
         transfer = _Transfer(flow, self._machine, self._card)
         if not (transfer.sends or transfer.comes or transfer.heads):
             return
@@ -218,7 +217,7 @@ class MachineAccount:
             self._book(flow, transfer)
 
     def settle(self) -> None:
-        """Book what the transfers under way have carried until now."""
+        """Charge the bytes that the transfers in flight have carried so far."""
         if self._settled_ns != self._sim.now:
             self._settled_ns = self._sim.now
             for flow, transfer in self.flows.items():
@@ -249,10 +248,10 @@ def keep_account(machine: Machine, network: Network) -> None:
 
 
 class FlowAccounting:
-    """Tells the accounts of the machines that a bulk transfer crosses."""
+    """Notifies the accounts of the machines that a bulk transfer crosses."""
 
     def began(self, flow: Flow) -> None:
-        """A transfer has begun."""
+        """A transfer has started."""
         for machine in dict.fromkeys(flow.machines):
             machine.account.begin(flow)
 

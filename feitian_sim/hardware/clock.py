@@ -80,7 +80,7 @@ class MachineClock:
         self._wall = Reading()
         #: Whether the monotonic reading has always been simulated time.
         self.is_true = True
-        #: Whether the wall reading has.
+        #: Whether the wall reading has always been simulated time.
         self.wall_is_true = True
 
     @property
@@ -103,7 +103,7 @@ class MachineClock:
         return reading_ns if self.is_true else self._monotonic.when(reading_ns)
 
     def timer(self, owner: Owner, reading_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
-        """A timer for the moment when the monotonic reading reaches ``reading_ns``; inactive if the clock stands still.
+        """A timer for the moment when the monotonic reading reaches ``reading_ns``; inactive if the clock is stopped.
 
         It is right only until the clock's rate changes: its holder must set it again :meth:`on_change`.
         """
@@ -127,7 +127,7 @@ class MachineClock:
         self._wall.go_on(now_ns, self._wall.at(now_ns) + by_ns, self._wall.rate_ppb)
 
     def set_wall_rate(self, rate_ppb: int) -> None:
-        """Change the rate of the wall reading from now on, in parts per billion; at 0 it stands still."""
+        """Change the rate of the wall reading from now on, in parts per billion; 0 stops it."""
         self.wall_is_true = False
         now_ns = self._sim.now
         self._wall.go_on(now_ns, self._wall.at(now_ns), rate_ppb)

@@ -35,8 +35,8 @@ _FEWEST_CLIENTS = 4
 class MachineConfig(StrictModel):
     """Hardware of a machine.
 
-    The defaults are those of the Fuxi test cluster (Zhang et al., VLDB 2014, sec. 5: two six-core processors with two
-    threads a core, 96 GB, twelve disks of 2 TB), with a network card of today's usual speed.
+    The defaults are those of the Fuxi test cluster (Zhang et al., VLDB 2014, sec. 5: two six-core CPUs with two threads a
+    core, 96 GB, twelve disks of 2 TB), with a NIC of today's usual speed.
     """
 
     cores: int = Field(
@@ -122,9 +122,9 @@ class MachineConfig(StrictModel):
 
 
 class MachineKind(StrictModel):
-    """A kind of machine, and where such machines stand.
+    """A kind of machine, and its placement in racks.
 
-    A kind with ``racks`` has so many racks to itself. The kinds without share the other racks: each of these has
+    A kind with ``racks`` has that number of racks to itself. The other kinds share the remaining racks: each of these has
     ``per_rack`` machines of every such kind, in the order of the kinds.
     """
 
@@ -306,7 +306,7 @@ class ClusterConfig(StrictModel):
     @field_validator("machines", mode="before")
     @classmethod
     def _kinds_begin_as_machine(cls, kinds: Any, about: ValidationInfo) -> Any:
-        """Complete the machine of each kind: what it does not say is as in ``machine``."""
+        """Complete the machine of each kind: unspecified keys default to those of ``machine``."""
         common = about.data.get("machine")
         if common is None or not isinstance(kinds, list | tuple):
             return kinds
@@ -332,7 +332,7 @@ class ClusterConfig(StrictModel):
         return listed
 
     def install(self, listed: ListedMachines) -> None:
-        """Take the machines that were read from ``machine_list``; called once, before anything else is asked."""
+        """Set the machines that were read from ``machine_list``; called once, before any other query."""
         self._listed = listed
 
     @property
@@ -362,12 +362,12 @@ class ClusterConfig(StrictModel):
 
     @property
     def fastest_nic_bps(self) -> int:
-        """The fastest network card of any server."""
+        """Bandwidth of the fastest NIC of any server."""
         return max(kind.machine.nic for kind in self.kinds)
 
     @property
     def client_nic_bps(self) -> int:
-        """Network card of a client machine."""
+        """Bandwidth of a client machine's NIC."""
         return self.client_config.nic or self.fastest_nic_bps
 
     @property
@@ -387,7 +387,7 @@ class ClusterConfig(StrictModel):
 
 
 def _completed(kind: Any, common: dict[str, Any]) -> Any:
-    """A kind as written, with what it does not say of its machine."""
+    """A kind as written, with its machine's unspecified keys filled in from ``common``."""
     own = kind.get("machine", {}) if isinstance(kind, dict) else None
     if not isinstance(own, dict):
         return kind

@@ -1,7 +1,7 @@
 """Cores of a machine: equal servers with one FIFO queue (M/M/c under Poisson jobs of exponential length).
 
 A job is a computation that does not give up its core: receiving a message, a checksum, an instance of a task. A slow
-machine multiplies the length of the jobs that begin while it is slow; a slow process multiplies that of its own.
+machine multiplies the length of the jobs that start while it is slow; a slow process multiplies that of its own.
 """
 
 from __future__ import annotations
@@ -77,7 +77,7 @@ class Cpu:
         self._tell_pace()
 
     def slow_down(self, owner: Owner, factor: float) -> None:
-        """Make the jobs of ``owner`` that begin from now on take ``factor`` times as long; 1 ends that."""
+        """Make the jobs of ``owner`` that start from now on take ``factor`` times as long; 1 ends that."""
         assert factor > 0, f"a process cannot be {factor} times slower"
         if factor == 1.0:
             self._queue.slow_owners.pop(owner, None)

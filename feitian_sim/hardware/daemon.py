@@ -1,15 +1,16 @@
 """Daemon: a server process that a machine runs and boots again after a crash.
 
 Each start is a new incarnation with a new :class:`~feitian_sim.kernel.Owner` and empty memory; its ``boot`` function
-recovers from what is on the machine's disks. A kill ends the process alone: the machine's operating system goes on,
-keeps what was handed to it, and answers for the dead process. If a process stops by itself because it cannot go on, the
-system restarts it: soon at first, and after each further short life twice as late, as process supervisors do.
+recovers from what is on the machine's disks. A kill ends the process alone: the machine's operating system keeps running,
+keeps what was handed to it, and answers for the dead process. If a process stops by itself because it cannot continue,
+the system restarts it with exponential backoff, as process supervisors do: the delay doubles after each short-lived
+incarnation.
 
-A daemon whose journal is on a disk is bound to that disk. The system stops it when the disk fails for good, and starts
-it when a new disk is there, as systemd does by ``BindsTo=`` and the mount unit (systemd.unit(5)). Otherwise a process
-that can make nothing durable would go on sending messages.
+A daemon whose journal is on a disk is bound to that disk. The system stops it when the disk fails permanently, and starts
+it when the disk is replaced, as systemd does by ``BindsTo=`` and the mount unit (systemd.unit(5)). Otherwise a process
+that can make nothing durable would keep sending messages.
 
-A daemon runs the release that is installed (:mod:`.release`), and another one from its next start on. On a bare machine
+A daemon runs the installed release (:mod:`.release`); a new release takes effect at its next start. On a bare machine
 nothing is installed, so it does not start.
 """
 
@@ -32,8 +33,8 @@ if TYPE_CHECKING:
 
 #: Delay before a process that stopped is restarted. Source: RestartSec of systemd.service(5), 100 ms.
 _RESTART_NS = 100 * MILLISECOND
-#: Longest restart delay; a life that was longer than twice this resets the delay. Source: own assumption, after the
-#: back-off of Kubernetes for containers (doubles up to a bound, forgotten after a life of twice the bound).
+#: Maximum restart delay; an uptime longer than twice this resets the delay. Source: own assumption, after the backoff of
+#: Kubernetes for containers (doubles up to a bound, reset after an uptime of twice the bound).
 _LONGEST_RESTART_NS = MINUTE
 
 
@@ -45,9 +46,9 @@ _ENDLESS_NS = 1000 * YEAR
 class Daemon:
     """Daemon of a machine, through all its incarnations.
 
-    ``role`` is the name by which fault targets select it (``pangu.chunkserver``); ``boot(owner)`` starts an
-    incarnation. With ``autostart`` it starts whenever its machine does. It runs only while ``disk``, which holds its
-    journal, has not failed. The constructor registers it with the machine; :meth:`start` begins its first incarnation.
+    ``role`` is the name by which fault targets select it (``pangu.chunkserver``); ``boot(owner)`` starts an incarnation.
+    With ``autostart`` it starts whenever its machine does. It runs only while ``disk``, which holds its journal, has not
+    failed. The constructor registers it with the machine; :meth:`start` starts its first incarnation.
     """
 
     __slots__ = (
@@ -78,24 +79,24 @@ class Daemon:
         self._boot = boot
         self._owner: Owner | None = None
         self._restart_ns = 0
-        #: When its latest incarnation began.
+        #: When its latest incarnation started.
         self.since_ns = 0
         self._slow_factor = 1.0
         self._runaway_cores = 0
         self._runaway: Owner | None = None
-        #: Gives the bytes of memory that it holds now, beside the base and its children's.
+        #: Returns the bytes of memory that it holds now, besides the base and its children's.
         self.holds: Callable[[], int] = _nothing_held
-        #: Gives the processes that run under it and can be killed alone, each with its bytes of memory.
+        #: Returns the processes that run under it and can be killed alone, each with its bytes of memory.
         self.children: Callable[[], Sequence[tuple[int, Owner]]] = tuple
-        #: Whether it serves, and not only runs: it has recovered, and those who use it know it.
+        #: Readiness: whether it serves, and not only runs. It has recovered, and its users know of it.
         self.serves: Callable[[], bool] = _always
-        #: Numbers that it gives of itself (:meth:`give`), by name.
+        #: Gauges that it exports (:meth:`give`), by name.
         self.numbers: Mapping[str, Callable[[], float]] = _NO_NUMBERS
         #: What its next incarnation runs; None while nothing is installed.
         self.release: Release | None = None if machine.is_bare and is_process else ORIGINAL
         #: What its latest incarnation runs.
         self.running = ORIGINAL
-        # Whether a start is under way, and how many have been.
+        # Whether a start is in progress, and the number of start attempts.
         self._is_starting = False
         self._attempts = 0
         self._disk = disk
@@ -117,8 +118,10 @@ class Daemon:
         return self._owner
 
     def start(self) -> None:
-        """Begin a new incarnation, unless it runs, its machine is down, or nothing is installed. If its disk has failed,
-        wait for another."""
+        """Start a new incarnation, unless it runs, its machine is down, or nothing is installed.
+
+        If its disk has failed, wait for a replacement.
+        """
         if self.alive or self._is_starting or not self.machine.up or self.release is None:
             return
         if self.release.start_ns:
@@ -215,15 +218,15 @@ class Daemon:
             self.machine.cpu.slow_down(self.owner, factor)
 
     def give(self, name: str, number: Callable[[], float]) -> None:
-        """Give a number of itself to monitoring: ``number()`` is called when somebody reads it, only while it runs.
+        """Export a gauge to monitoring: ``number()`` is called on each read, only while the daemon runs.
 
-        NaN where it has none at present. The name stands in ``numbers`` of the subsystem's declaration.
+        It returns NaN if there is currently no value. The name is listed in ``numbers`` of the subsystem's declaration.
         """
         self.numbers = {**self.numbers, name: number}
 
     @property
     def runaway_cores(self) -> int:
-        """Number of cores on which it computes without end and to no purpose, in every incarnation."""
+        """Number of cores on which it spins in an endless loop, in every incarnation."""
         return self._runaway_cores
 
     @runaway_cores.setter
@@ -271,12 +274,12 @@ def tell_roles(sim: Simulation, daemons: Sequence[Daemon]) -> None:
 
 
 def _always() -> bool:
-    """A process that serves as soon as it runs."""
+    """Default readiness check: a process serves as soon as it runs."""
     return True
 
 
 def _nothing_held() -> int:
-    """Memory of a process of which nothing is known."""
+    """Default memory callback: the process holds nothing beyond the base."""
     return 0
 
 

@@ -1,25 +1,25 @@
 """Disk: a queue of requests, a write cache, links for bulk transfers, and its failures.
 
-Every read, write, sync and transfer goes through the queue, whose module has the cost model (:mod:`.disk_queue`). A
-write that fits into the cache is accepted at once, and is lost if the machine crashes before a sync. One that does not
-fit goes to the medium together with the whole cache. A sync writes the cache back and adds ``sync_latency``. Everything
+Every read, write, sync and transfer goes through the queue, whose module has the cost model (:mod:`.disk_queue`). A write
+that fits into the cache is accepted at once, and is lost if the machine crashes before a sync. A write that does not fit
+goes to the medium together with the whole cache. A sync writes the cache back and adds ``sync_latency``. Everything
 written before the sync's turn came is durable when it ends. A non-volatile cache is written back in the background
 instead, and a sync waits only for writes that did not fit into it.
 
 Bulk transfers are fluid flows over links of the network (:mod:`feitian_sim.hardware.network`): ``read``, ``write`` and,
 where one head serves both, ``head``, whose capacity is the larger bandwidth. The queue shares them with the flows as
-:mod:`feitian_sim.hardware.sharing` says. If ``cluster.sharing`` is null, the queue and the links do not slow each other,
-and where small requests are a large share of a disk's time, the disk is too fast by it.
+described in :mod:`feitian_sim.hardware.sharing`. If ``cluster.sharing`` is null, the queue and the links do not slow each
+other, and where small requests are a large share of a disk's time, the disk is too fast by that share.
 
-Failures: for good (:meth:`Disk.fail`), slow (``slow_factor``, for queue and links alike), a crash of the machine, and
+Failures: permanent (:meth:`Disk.fail`), slow (``slow_factor``, for queue and links alike), a crash of the machine, and
 damage to stored data, which :class:`~feitian_sim.kernel.DiskContents` applies, because only it knows what is stored
-where. IO on a failed disk never ends, as on a controller that retries for ever; allocating space on it is refused; a
-daemon that has its journal there stops until the disk is replaced (:class:`~feitian_sim.hardware.daemon.Daemon`).
+where. IO on a failed disk never ends, as on a controller that retries forever; allocations on it are rejected; a daemon
+that has its journal there stops until the disk is replaced (:class:`~feitian_sim.hardware.daemon.Daemon`).
 
 A working disk may have faults, too (:class:`DiskFaults`): it hangs, fails single IOs or syncs, is read-only or full of
 other data, and tears or loses unsynced writes in a crash. A process whose sync or small IO has failed stops
 (:meth:`Disk.stop`): after a failed sync the data that was not durable counts as clean and is lost, so a process that
-went on would take lost data for safe (Rebello et al., "Can applications recover from fsync failures?", USENIX ATC
+continued would mistake lost data for durable (Rebello et al., "Can applications recover from fsync failures?", USENIX ATC
 2020).
 """
 
@@ -61,7 +61,7 @@ _CACHE_SYNC_NS = 100 * MICROSECOND
 
 
 class DiskRefusal(SimulatedError):
-    """The disk refuses a write or an allocation."""
+    """The disk rejects a write or an allocation."""
 
 
 class DiskFull(DiskRefusal):
@@ -78,7 +78,7 @@ class DiskReadOnly(DiskRefusal):
 
 @dataclass(frozen=True, slots=True)
 class Deposit:
-    """A handle to data that was put on a disk: tells later whether the disk still has it."""
+    """A handle to data stored on a disk, for checking later whether the disk still has it."""
 
     disk: Disk
     life: int
@@ -186,7 +186,7 @@ class Disk:
         self.machine.use(size_bytes)
 
     def deposit(self) -> Deposit:
-        """A handle to data stored now, which tells later whether the disk still has it."""
+        """A handle to data stored now, for checking later whether the disk still has it."""
         return Deposit(self, self.life)
 
     def release(self, size_bytes: int) -> None:
@@ -197,7 +197,7 @@ class Disk:
             self.machine.use(-size_bytes)
 
     def admit(self, size_bytes: int) -> None:
-        """Raises :class:`DiskRefusal` if a write of ``size_bytes`` is refused now.
+        """Raises :class:`DiskRefusal` if a write of ``size_bytes`` is rejected now.
 
         Journals have their space reserved; only a ``disk-full`` fault takes it away.
         """
@@ -373,10 +373,10 @@ class Disk:
         on_done: Callable[[], object],
         on_fail: Callable[[str], object],
     ) -> None:
-        """Move the head so many times to the further parts that a transfer reads; the transfer itself pays for the first.
+        """Seek ``times`` times to the further parts that a transfer reads; the transfer pays for the first seek.
 
-        It shares the head with bulk transfers, so that all together take as long as the head is busy. A solid-state
-        disk has no head and serves many pieces at once: there it takes no time. ``on_fail(reason)`` as for transfers.
+        It shares the head with bulk transfers, so that all together take as long as the head is busy. A solid-state disk
+        has no head and serves many pieces at once: there it takes no time. ``on_fail(reason)`` as for transfers.
         """
         size_bytes = self.config.positioning_bytes(max(0, times))
         if not size_bytes:
@@ -400,8 +400,8 @@ class Disk:
     def sync(self, owner: Owner, callback: Callable[..., object], *args: Any) -> Job | None:
         """Make everything written before durable, then call ``callback(*args)``.
 
-        If that fails, the data that it would have made durable is lost, and the process of ``owner`` stops.
-        What is written after the job that this returns has begun waits for another sync.
+        If that fails, the data that it would have made durable is lost, and the process of ``owner`` stops. Writes made
+        after the returned job has started need another sync.
         """
         if self.failed or not self.machine.up:
             return None
@@ -413,7 +413,7 @@ class Disk:
         else:
             job = self._queue.request(self.write_links[-1], "online", 0, partial(self._sync, covered), owner, *ended)
         if job is not None:
-            # A paused process is told later; the data is on the disk already.
+            # A paused process is notified later; the data is on the disk already.
             job.at_once = True
         return job
 
@@ -459,7 +459,7 @@ class Disk:
             callback(*args)
 
     def read_fails(self) -> bool:
-        """Whether a bulk read that begins now fails with an error."""
+        """Whether a bulk read that starts now fails with an error."""
         fails = self.trouble.active and self.trouble.io_fails()
         self.errors += fails
         return fails
@@ -492,16 +492,16 @@ class Disk:
         return 0 if self._queue.power is None else self._queue.power.busy_ns
 
     def transfer_ns(self, link: int, size_bytes: int) -> int:
-        """Time for which the disk works for so many bytes of a bulk transfer over one of its links."""
+        """Disk busy time for ``size_bytes`` of a bulk transfer over one of its links."""
         return int(size_bytes / self._link_rates[link] * self.slow_factor * SECOND)
 
     def add_moves(self, times: int) -> None:
-        """Add the energy of so many moves of the head for bulk transfers: full power while it moves."""
+        """Add the energy of ``times`` seeks for bulk transfers: full power while the head moves."""
         if self._queue.power is not None and self.config.half_duplex:
             self._queue.power.add_busy(times * self.config.seek)
 
     def settle_power(self) -> None:
-        """It has begun or ceased to work: it draws power only while it works."""
+        """Update the power draw after the disk started or stopped working: it draws power only while it works."""
         if self._queue.power is not None:
             self._queue.power.turn(self.works)
 
@@ -532,13 +532,13 @@ class Disk:
         self._release_held()
 
     def settle_down(self) -> None:
-        """The machine is down and its processes are dead: wipe the disk, if a fault asked for that."""
+        """The machine is down and its processes are dead: wipe the disk, if a fault requested that."""
         if self.trouble.wipes:
             self.trouble.wipes = False
             self._wipe()
 
     def wipe(self) -> None:
-        """Lose everything, now if the machine is down, otherwise at its next crash; the disk goes on working."""
+        """Lose all data, now if the machine is down, otherwise at its next crash; the disk keeps working."""
         if self.machine.up:
             self.trouble.wipes = True
         else:

@@ -1,6 +1,6 @@
 """Faults of a working disk: it hangs, fails IOs, is read-only or full, tears writes in a crash, or will be wiped.
 
-Fault actions set these and reset them; several may hold at once. The disk asks at each IO only when a fault is active.
+Fault actions set these and reset them; several may hold at once. The disk checks each IO only while a fault is active.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class DiskFaults:
         self.failing_syncs = 0
         #: Bytes occupied by data from outside the simulated platform.
         self.occupied_bytes = 0
-        #: Whether it refuses writes.
+        #: Whether it rejects writes.
         self.read_only = False
         #: The torn-write faults in force, for the tails of its journals in a crash; the last one counts.
         self.tears: dict[object, Tear] = {}
@@ -71,7 +71,7 @@ class DiskFaults:
 
     def io_fails(self) -> bool:
         """Whether the IO that ends now fails; draws from the random streams."""
-        # Every stream draws, whatever the others gave.
+        # Every stream draws, whatever the results of the others.
         failing = [stream.uniform() < share for share, stream in self._shares.values()]
         return any(failing)
 

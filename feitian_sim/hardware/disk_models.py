@@ -106,7 +106,7 @@ class DiskConfig(StrictModel):
         return int(self.seek / (_reordering_gain(gain, min(depth, _MAX_DEPTH)) if self.half_duplex else min(depth, gain)))
 
     def positioning_bytes(self, times: int) -> int:
-        """The bytes that the head could transfer while it moves so many times; 0 for a solid-state disk."""
+        """The bytes that the head could transfer during ``times`` seeks; 0 for a solid-state disk."""
         return int(bytes_per_s(self.head_bandwidth) * (times * self.seek / SECOND)) if self.half_duplex else 0
 
 
@@ -199,5 +199,5 @@ class DiskGroup(StrictModel):
 
     @property
     def config(self) -> DiskConfig:
-        """The disk model, whether given by name or by its figures."""
+        """The disk model, whether given by name or by its parameters."""
         return DISKS[self.disk] if isinstance(self.disk, str) else self.disk

@@ -47,7 +47,7 @@ class Access(NamedTuple):
     place: Place | None = None
     #: Time in addition to positioning and transfer. A request that transfers nothing and has such a time does not seek.
     extra_ns: int = 0
-    #: The job ends so much earlier than the disk is free: the rest of the transfer overlaps with sending its data.
+    #: The job ends this long before the disk is free: the rest of the transfer overlaps with sending its data.
     overlap_ns: int = 0
     #: Whether this is the start of a bulk transfer.
     is_bulk: bool = False

@@ -43,7 +43,7 @@ class EnergyAccount:
         self._network = network = datacenter.network
         self._machines, self._disks, self._switches = (TimeIntegral(sim) for _ in range(3))
         self._of_work: dict[str, int] = {}
-        # Work that is under way, by its number: the purpose, the machine's power, the part of it, and since when.
+        # Work in progress, by its number: the purpose, the machine's power, the share of it, and the start time.
         self._under_way: dict[int, tuple[str, PowerDraw, int, int]] = {}
         self._begun = 0
         for machine in datacenter.machines:
@@ -77,11 +77,11 @@ class EnergyAccount:
             self._price(link, full - idle, capacity)
 
     def _price(self, link: int, watts: float, bytes_per_s: float) -> None:
-        """A byte on a link takes the energy of so many watts while so many bytes pass in a second."""
+        """Add to a link's energy per byte: ``watts`` at a rate of ``bytes_per_s``."""
         self._network.links.byte_femtojoules[link] += round(_FEMTOJOULES * watts / bytes_per_s)
 
     def price_bundle(self, bundle: int, links: Sequence[int]) -> None:
-        """Let a byte on ``bundle``, a link that stands for ``links``, take the energy that it takes there on average."""
+        """Set the energy per byte on ``bundle``, a link that represents ``links``, to their average."""
         there = self._network.links
         rates = [there.nominal_bytes_per_s(link) for link in links]
         prices = [there.byte_femtojoules[link] for link in links]
@@ -93,10 +93,10 @@ class EnergyAccount:
             self._draws[switch].turn(not self._off[switch])
 
     def begin(self, work: str, power: PowerDraw, thousandths: int) -> int:
-        """Keep so many thousandths of a core busy until :meth:`end` of the number that this returns.
+        """Keep ``thousandths`` of a core busy until :meth:`end` is called with the returned number.
 
-        Their part of what the fully loaded machine draws is charged to ``work``, a purpose such as an application. It is
-        part of what the machines use, not more of it.
+        Their share of the fully loaded machine's power is charged to ``work``, a purpose such as an application. It is
+        part of the machines' energy, not in addition to it.
         """
         power.load(thousandths)
         self._begun += 1
@@ -120,7 +120,7 @@ class EnergyAccount:
         }
 
     def tell_work(self) -> None:
-        """At the end of a run: publish the energy of each purpose, with that of the work still under way."""
+        """At the end of a run: publish the energy of each purpose, including work still in progress."""
         used = dict(self._of_work)
         for work, power, thousandths, since_ns in self._under_way.values():
             used[work] = used.get(work, 0) + power.share(thousandths, self._sim.now - since_ns)

@@ -47,7 +47,7 @@ class ClockChanged(Fact):
 
 @fact("hardware.out_of_memory")
 class OutOfMemory(Fact):
-    """A machine's memory was full, and its operating system killed the process that held most.
+    """A machine's memory was full, and its operating system killed the largest process.
 
     ``role``: that of the process, or of the daemon under which it ran.
     """
@@ -125,7 +125,7 @@ class DiskDamaged(Fact):
 
 @fact("hardware.io_failed")
 class IoFailed(Fact):
-    """A read, write or sync of a disk failed with an error; the process that asked for it stopped."""
+    """A read, write or sync of a disk failed with an error; the process that issued it stopped."""
 
     disk: str
     what: str
@@ -169,8 +169,8 @@ class RolePlaced(Fact):
 class MachineUse(Fact):
     """A sample of the resources that a server uses, for the servers that ``cluster.sample_machines`` names.
 
-    ``hardware.machine_installed`` has what it could use. The columns ``*_seconds`` are integrals over time since the
-    start, of at most what it has.
+    ``hardware.machine_installed`` has its capacity. The columns ``*_seconds`` are integrals over time since the start, of
+    the use capped at the capacity.
     """
 
     machine: str
@@ -222,7 +222,7 @@ class WorkEnergy(Fact):
 
 @fact("hardware.process_started", canonical=False, detail=True)
 class ProcessStarted(Fact):
-    """An incarnation of a machine's process began. ``version``: of its release; empty where none was ever installed."""
+    """An incarnation of a machine's process started. ``version``: of its release; empty if none was ever installed."""
 
     machine: str
     role: str
@@ -241,7 +241,7 @@ class ProcessEnded(Fact):
 
 @fact("hardware.message_left", canonical=False, detail=True)
 class MessageLeft(Fact):
-    """A message was sent; ``told``: whether the sender is told if the message is lost."""
+    """A message was sent; ``told``: whether the sender is notified if the message is lost."""
 
     number: int
     source: str
@@ -265,10 +265,10 @@ class MessageLost(Fact):
 
 @fact("hardware.disk_accessed", canonical=False, detail=True)
 class DiskAccessed(Fact):
-    """A disk has served a read or a transfer, with the figures of its model.
+    """A disk has served a read or a transfer; includes the parameters of its model.
 
-    ``channel``: the part of the disk that serves one thing at a time. ``chunk``, ``offset_bytes``: where a read
-    starts; -1 and 0 if that is not known. ``min_positioning_ns``: positioning at the deepest queue.
+    ``channel``: the part of the disk that serves one thing at a time. ``chunk``, ``offset_bytes``: where a read starts;
+    -1 and 0 if that is not known. ``min_positioning_ns``: positioning at the deepest queue.
     """
 
     channel: str

@@ -18,12 +18,12 @@ NONE = -1
 #: Finish time of a flow that never ends.
 NEVER = 2**63 - 1
 
-#: Rows of ``flow_ints``: where the flow's path begins among the crossings, and its length; the link that limits it (its
-#: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer; its finish time, NEVER
-#: in a slot without a moving flow.
+#: Rows of ``flow_ints``: where the flow's path starts among the crossings, and its length; the link that limits it (its
+#: bottleneck); 1 while it is being solved for; the time to which its remaining bytes refer; its finish time, NEVER in a
+#: slot without a moving flow.
 FIRST, LENGTH, BOUND, IS_MEMBER, SINCE_NS, FINISH_NS = range(6)
-#: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MOST: the flow's rate if it were
-#: alone, the least of its cap and its links. BEFORE: its rate before it was solved for.
+#: Rows of ``flow_floats``; rates and caps (which may be inf) in bytes per second. MOST: the flow's rate if it were alone,
+#: the minimum of its cap and its links. BEFORE: its rate before it was solved for.
 RATE, REMAINING, WEIGHT, CAP, MOST, BEFORE = range(6)
 #: Rows of ``crossings``: the link; the next and previous crossing of the same link; the flow.
 LINK, NEXT, PREVIOUS, FLOW = range(4)
@@ -33,8 +33,8 @@ LINK, NEXT, PREVIOUS, FLOW = range(4)
 HEAD, TAIL, LOCAL, IS_FREE, STATE, GROWING = range(6)
 #: States: no flow of the region crosses the link; some do; and the flows that it limited are all in the region.
 UNUSED, USED, HAS_ROOM = NONE, 0, 1
-#: Rows of ``link_floats``, while a region is solved: what is left for the growing flows, the sum of their weights, the
-#: share that a flow saw last when it chose what to wait for, and the least one with which the link waits in the heap.
+#: Rows of ``link_floats``, while a region is solved: the capacity left for the growing flows, the sum of their weights,
+#: the link's share when a flow last chose its bottleneck, and the smallest share with which the link is in the heap.
 LEFT, DEMAND, SEEN_AT, WAITS_AT = range(4)
 #: In place of the share seen last: it has fallen since.
 FALLEN = -1.0
@@ -61,10 +61,10 @@ class Net(NamedTuple):
 
 
 def ints(count: int) -> Ints:
-    """An array of so many whole numbers for the solver: a list, or in the compiled form an array of numpy."""
+    """An array of ``count`` integers for the solver: a list, or a numpy array in the compiled form."""
     return [0] * count  # type: ignore[return-value]
 
 
 def floats(count: int) -> Floats:
-    """An array of so many fractions for the solver, likewise."""
+    """An array of ``count`` floats for the solver, likewise."""
     return [0.0] * count  # type: ignore[return-value]

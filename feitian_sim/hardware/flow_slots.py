@@ -38,7 +38,7 @@ from feitian_sim.kernel import SECOND
 _FIRST_SLOTS = 64
 #: Room for the links of a path; all paths get more when one is longer.
 _FIRST_STRIDE = 8
-#: Up to so many flows, a loop finds those that are due sooner than numpy does.
+#: Up to this many flows, a plain loop finds the due ones faster than numpy.
 _FEW = 24
 
 
@@ -149,7 +149,7 @@ class Slots:
         self._float_rows[REMAINING][slot] = self.rates[slot] = 0.0
 
     def set_back(self, slot: int, duration_ns: int) -> None:
-        """Let a flow that moves stand still for some time: it ends so much later."""
+        """Pause a moving flow for ``duration_ns``, which delays its end by that time."""
         finish_ns = self.finish_ns
         if finish_ns[slot] != NEVER:
             self._float_rows[REMAINING][slot] += self.rates[slot] * (duration_ns / SECOND)
@@ -204,7 +204,7 @@ class Slots:
 
 
 def _longer(table: Any, columns: int, value: int) -> Any:
-    """A copy of a table with so many more columns, which are filled with this value."""
+    """A copy of a table with ``columns`` more columns, filled with ``value``."""
     longer = np.full((table.shape[0], table.shape[1] + columns), value, dtype=table.dtype, order="F")
     longer[:, : table.shape[1]] = table
     return longer

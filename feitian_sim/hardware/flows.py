@@ -1,16 +1,16 @@
 """Bulk transfers as fluid flows: each runs at its max-min fair rate until all its bytes are delivered.
 
-A flow crosses links (network cards, uplinks, disks). It takes its share of them from the instant at which its first
-byte arrives: after the propagation latency of its path. SimGrid's flows do the same (Velho et al., "On the validity of
-flow-level TCP network models for grid and cloud simulations", ACM TOMACS 2013). Adding the latency at the end instead
-would cost one more event for each flow, and failures during the last byte's way would need a rule of their own. A flow
-from or to a disk also waits until that disk has reached its data (:mod:`.disk_queue`).
+A flow crosses links (NICs, uplinks, disks). It takes its share of them from the instant at which its first byte arrives:
+after the propagation latency of its path. SimGrid's flows do the same (Velho et al., "On the validity of flow-level TCP
+network models for grid and cloud simulations", ACM TOMACS 2013). Adding the latency at the end instead would cost one
+more event for each flow, and failures while the last byte is in flight would need a rule of their own. A flow from or to
+a disk also waits until that disk has reached its data (:mod:`.disk_queue`).
 
-Whenever flows begin or end, or links change, all rates are solved once for that instant. With ``network.rate_delay``
-they are solved once for all flows that begin or end within this time. Until then no flow begins to move, and the others
-keep their rates, so that no link carries more than it can. A flow whose rate changed gets its remaining bytes updated
-and a new finish time. A flow that cannot progress (one of its links is down, an end is unreachable) stalls and fails
-after ``stall_timeout``.
+Whenever flows start or end, or links change, all rates are solved once for that instant. With ``network.rate_delay`` they
+are solved once for all flows that start or end within this time. Until then no flow starts moving, and the others keep
+their rates, so that no link carries more than it can. A flow whose rate changed gets its remaining bytes updated and a
+new finish time. A flow that cannot progress (one of its links is down, an end is unreachable) stalls and fails after
+``stall_timeout``.
 """
 
 from __future__ import annotations
@@ -141,10 +141,10 @@ class Flow:
 
 
 class Accounting(Protocol):
-    """Observer of flows, which is told of the beginning and end of each."""
+    """Observer of flows, which is notified of the start and end of each."""
 
     def began(self, flow: Flow) -> None:
-        """A flow has begun."""
+        """A flow has started."""
         ...
 
     def ended(self, flow: Flow) -> None:
@@ -178,7 +178,7 @@ class FlowEngine:
         self._stalled: dict[int, Flow] = {}
         # Bytes that flows have carried until they ended, and their energy, by class of link.
         self._carried: _Sums = defaultdict(lambda: [0, 0])
-        #: Told of every flow at its begin and at its end, where accounts are kept.
+        #: Notified of the start and end of every flow, where accounts are kept.
         self.accounting: Accounting | None = None
         #: The same for background flows only.
         self.background: Accounting | None = None
@@ -190,10 +190,10 @@ class FlowEngine:
         # Slots of flows whose first byte has arrived, in that order, each with its number in it.
         self._moving: dict[int, int] = {}
         self._turns = 0
-        # Slots of flows that began and ended since the last solve.
+        # Slots of flows that started and ended since the last solve.
         self._begun: dict[int, None] = {}
         self._ended: list[int] = []
-        # Flows whose first byte is on its way, by its time of arrival.
+        # Flows whose first byte is in flight, by its time of arrival.
         self._coming: dict[int, list[Flow]] = {}
         self._whole = False
         # With ``rate_delay``: the slots of all flows that may finish until this time, unless rates are solved before.
@@ -217,7 +217,8 @@ class FlowEngine:
     ) -> Flow:
         """Start a flow; its rate is solved at the end of the instant at which its first byte arrives.
 
-        ``weight``: its share beside another flow of its class. ``holds``: it waits for so many calls of :meth:`release`.
+        ``weight``: its share relative to other flows of its class. ``holds``: the number of :meth:`release` calls that it
+        waits for.
         """
         flow = Flow(self, self._next_number, path, machines, size_bytes, owner, on_done, on_fail)
         self._next_number += 1
@@ -265,7 +266,7 @@ class FlowEngine:
 
     @property
     def count(self) -> int:
-        """Flows begun so far: the number of the next."""
+        """Flows started so far: the number of the next."""
         return self._next_number
 
     def recheck(self, blocked: Callable[[tuple[Any, ...]], bool], path_now: Callable[[Flow], tuple[int, ...]]) -> None:
@@ -319,7 +320,7 @@ class FlowEngine:
         self._flows_changed()
 
     def _flows_changed(self) -> None:
-        """Flows have begun or ended."""
+        """Flows have started or ended."""
         if not self._delay_ns:
             self.solve_soon()
         elif self._later is None and not self.sim.is_suppressed:
@@ -381,12 +382,12 @@ class FlowEngine:
         return now_ns + int(plain_sum(self.rate_of(slot) * (finish_ns[slot] - now_ns) for slot in slots) / rate)
 
     def set_back(self, slots: Iterable[int], duration_ns: int) -> None:
-        """Let flows stand still for some time; if one of them was due before the next solve, it is solved once more."""
+        """Pause flows for some time; if one of them was due before the next solve, it is solved once more."""
         for slot in slots:
             self._slots.set_back(slot, duration_ns)
 
     def _share(self, flow: Flow) -> None:
-        """Enter the flow where small requests may meet it."""
+        """Register the flow on the links that it shares with small requests."""
         if self._sharing is None:
             return
         pieces, now_ns = self._links.piece_bytes, self.sim.now
@@ -479,9 +480,9 @@ class FlowEngine:
                 self._timer = self.sim.timer(next_ns - self.sim.now, self._end_due)
 
     def _due(self) -> list[int]:
-        """The slots of the flows that are finished by now, in the order in which they began.
+        """The slots of the flows that are finished by now, in the order in which they started.
 
-        With ``rate_delay`` many flows end between two solves, and all flows are looked at only for the first of them.
+        With ``rate_delay`` many flows end between two solves, and all flows are scanned only for the first of them.
         """
         slots, now_ns = self._slots, self.sim.now
         if not self._delay_ns:

@@ -1,18 +1,18 @@
 """Incremental max-min fair rates: after an event, solves only for the flows that the event can affect.
 
-Every flow has a bottleneck: a full link on which no flow has a larger share, or its own cap. The flows of the region
-grow together, as in :mod:`feitian_sim.hardware.max_min`, while all others keep their rates and what they take of their
-links. The region begins with the flows that have begun, and those whose bottleneck an ended flow has left. Others join
-while it is solved, each at most once:
+Every flow has a bottleneck: a full link on which no flow has a larger share, or its own cap. The flows of the region grow
+together, as in :mod:`feitian_sim.hardware.max_min`, while all others keep their rates and their use of their links. The
+region initially has the flows that have started, and those whose bottleneck an ended flow has left. Others join while it
+is solved, each at most once:
 
 - when a link is full, the flows on it that have more than its share;
 - when a flow gets less than before, those whose bottleneck is a link on its path, which now has room.
 
-Links become full in the order of their shares, and whoever joins had more than the share reached by then. So it had to
-grow until now in any case, and nothing is ever solved again.
+Links become full in the order of their shares, and a flow that joins had more than the share reached by then. So it had
+to grow until now in any case, and nothing is ever solved again.
 
 Most flows of a lightly used cluster are alone: no other flow crosses a link that could limit them. When such a flow
-begins or ends, nothing is solved.
+starts or ends, nothing is solved.
 
 The result agrees with a full solve to rounding (a relative difference below 1e-9 of a share counts as none).
 """
@@ -71,12 +71,12 @@ _FEW_FLOWS = 16
 def update(
     net: Net, flows: int, order: Ints, begun: Ints, ended: Ints, whole: bool, relist: bool, now_ns: int
 ) -> tuple[int, int]:
-    """Update rates and finish times of so many ``flows``.
+    """Update rates and finish times; ``flows`` is the number of flows.
 
-    ``order``: the flows in the order in which they began; it is read only if :func:`needs_order`. ``begun``, ``ended``:
-    the flows that began and ended since the last update. ``whole``: solve for all. ``relist``: paths have moved, so the
-    lists of the links were cleared and are rebuilt. Returns how many of the flows that were solved for stand still, and
-    how many were solved for.
+    ``order``: the flows in the order in which they started; it is read only if :func:`needs_order`. ``begun``, ``ended``:
+    the flows that started and ended since the last update. ``whole``: solve for all. ``relist``: paths have moved, so the
+    lists of the links were cleared and are rebuilt. Returns how many of the solved flows are stalled, and how many were
+    solved.
     """
     # The first solve of few flows is a whole one, which removes the rounding of regions.
     alone = not (whole or relist or flows < _FEW_FLOWS <= flows - len(begun) + len(ended))
@@ -111,7 +111,7 @@ def update(
 
 
 def needs_order(flows: int, whole: bool, relist: bool) -> bool:
-    """Whether an update of so many flows may solve for all of them."""
+    """Whether an update with this number of flows may solve for all of them."""
     return whole or relist or flows < _FEW_FLOWS
 
 
@@ -230,7 +230,7 @@ def _list_bound(net: Net, link: int, region: Ints, size: int) -> int:
 
 
 def _grow(net: Net, flows: Ints) -> None:
-    """Let flows of the region grow: their links have what they took, and more who want it."""
+    """Mark flows of the region as growing: return their rates to their links, and add their weights to the demand."""
     flow_floats, crossings, link_ints, link_floats = net.flow_floats, net.crossings, net.link_ints, net.link_floats
     flow_ints, capacity = net.flow_ints, net.capacity
     for flow in flows:
@@ -257,9 +257,9 @@ def _grow(net: Net, flows: Ints) -> None:
 
 
 def _wait(net: Net, flows: Ints, waiting: int) -> int:
-    """For each of these growing flows, put the link with its least share into the heap; returns the heap's new size.
+    """Push each growing flow's link with the smallest share onto the heap; returns the heap's new size.
 
-    The other links on its path cannot be full before that one, unless their shares fall when more flows join. A link
+    The other links on its path cannot be full before that link, unless their shares fall when more flows join. A link
     whose share has fallen stays in the heap.
     """
     flow_ints, crossings, link_ints, link_floats = net.flow_ints, net.crossings, net.link_ints, net.link_floats
@@ -289,7 +289,7 @@ def _wait(net: Net, flows: Ints, waiting: int) -> int:
 
 
 def _freeze(net: Net, flows: Ints, share: float, bound: int, region: Ints, size: int) -> int:
-    """Give growing flows their new rates; those that waited for what they had before join. Returns the region's size.
+    """Fix the new rates of growing flows; flows limited by links that gain room join. Returns the region's size.
 
     ``bound``: the link that is full with this share, or NONE for flows that have reached their caps.
     """
@@ -379,7 +379,7 @@ def _leave_lists(net: Net, flow: int) -> bool:
 
 
 def _settle(net: Net, region: Ints, now_ns: int) -> int:
-    """Update the flows whose rate changed; returns how many of the region stand still.
+    """Update the flows whose rate changed; returns how many of the region are stalled.
 
     A flow whose rate did not change keeps its finish time, so that nothing is rounded twice. Finish times are whole
     nanoseconds, rounded up.
@@ -390,7 +390,7 @@ def _settle(net: Net, region: Ints, now_ns: int) -> int:
         rate, before = flow_floats[RATE, flow], flow_floats[BEFORE, flow]
         if rate == before and flow_ints[FINISH_NS, flow] != NEVER:
             continue
-        # A flow without a limit ends at the instant in which it began: infinity times zero is not a number.
+        # A flow without a limit ends at the instant in which it started: infinity times zero is not a number.
         if now_ns > flow_ints[SINCE_NS, flow]:
             flow_floats[REMAINING, flow] -= before * ((now_ns - flow_ints[SINCE_NS, flow]) / 1e9)
             flow_ints[SINCE_NS, flow] = now_ns

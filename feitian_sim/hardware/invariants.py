@@ -1,6 +1,6 @@
 """Physical bounds: no disk or link does more than its model allows, and readers get only bytes that were read.
 
-The bounds use the data-sheet figures of each part and the times at which requests start and end, not the cost model.
+The bounds use the data-sheet values of each part and the times at which requests start and end, not the cost model.
 """
 
 from __future__ import annotations

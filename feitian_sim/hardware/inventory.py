@@ -1,8 +1,8 @@
 """Inventory: every server of a cluster with its kind, rack by rack, from the scenario alone.
 
-Real clusters are mixed: machines are bought over years, and some are bought for a purpose. A *kind* is a set of equal
-machines. Whatever depends on a machine's size asks the machine (:attr:`Machine.config`), or the kinds here where no
-machine is built yet. Where the scenario names no kinds there is one, without a name.
+Real clusters are heterogeneous: machines are bought over years, and some are bought for a purpose. A *kind* is a set of
+equal machines. Code that depends on a machine's size reads it from the machine (:attr:`Machine.config`), or from the
+kinds here if no machine is built yet. If the scenario names no kinds, there is a single unnamed one.
 """
 
 from __future__ import annotations
@@ -42,17 +42,17 @@ class ListedMachines:
     rows: tuple[ListedMachine, ...]
 
     def __hash__(self) -> int:
-        # All rows would take longer than to compare them, which is quick for the same object.
+        # Hashing all rows would take longer than comparing them, which is quick for the same object.
         return hash(len(self.rows))
 
 
-#: Machines in a rack: the position of their kind, and how many of it stand beside each other.
+#: Machines in a rack, as runs: the position of their kind, and the number of adjacent machines of that kind.
 Filling = tuple[tuple[int, int], ...]
 
 
 @dataclass(frozen=True, slots=True)
 class Inventory:
-    """The kinds of servers, and the racks in order: so many equal ones, and how each is filled.
+    """The kinds of servers, and the racks in order, as runs: a number of equal racks, and how each is filled.
 
     Its size does not grow with the number of machines, except with that of a list.
     """

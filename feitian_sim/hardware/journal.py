@@ -67,8 +67,8 @@ class Journal:
     ) -> None:
         """Hand ``record`` to the operating system; ``callback(*args)`` when the disk's cache has it.
 
-        Does nothing when the owner is dead, the disk has failed or the machine is down. Raises :class:`DiskRefusal`
-        when the disk refuses writes.
+        Does nothing when the owner is dead, the disk has failed or the machine is down. Raises :class:`DiskRefusal` when
+        the disk rejects writes.
         """
         if not owner.alive or not self._disk.works:
             return
@@ -96,7 +96,7 @@ class Journal:
             callback(*args)
 
     def found(self, records: Iterable[object]) -> None:
-        """Fill an empty journal with records that are durable from the beginning, as if written long ago."""
+        """Fill an empty journal with records that are durable from the start, as if written long ago."""
         assert not self._records, f"{self.name} has been written"
         self._records.extend(records)
         self.durable_count = len(self._records)

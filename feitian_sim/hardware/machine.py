@@ -1,9 +1,9 @@
-"""Machine: cores, disks and a network card, up or down as a whole.
+"""Machine: cores, disks and a NIC, up or down as a whole.
 
 It is up when it is switched on, its rack has power and it has not crashed by itself. So a machine that crashed during a
 power loss stays down when the power returns, until it is restarted. Going down, it first stops answering and computing,
-then loses its disks' unsynced data, then its processes die, all at one instant and without a message. Coming up, it
-boots its daemons in the order in which they were registered.
+then loses its disks' unsynced data, then its processes die, all at one instant and without a message. Coming up, it boots
+its daemons in the order in which they were registered.
 """
 
 from __future__ import annotations
@@ -95,12 +95,12 @@ class Machine:
         self.cpu = Cpu(sim, kind.machine.cores)
         self.memory = Memory(self)
         self.disks: tuple[Disk, ...] = ()
-        #: What processes of applications hold here now: functions that give thousandths of cores, bytes of memory, and
-        #: thousandths of GPUs.
+        #: Resources that application processes hold here now: functions that return thousandths of cores, bytes of
+        #: memory, and thousandths of GPUs.
         self.occupied: list[Callable[[], tuple[int, int, int]]] = []
         #: To be called when the result of one of ``occupied`` may have changed; None unless the machine is sampled.
         self.on_occupied: Callable[[], None] | None = None
-        #: The account of its processes, disks and network card, where one is kept.
+        #: The account of its processes, disks and NIC, where one is kept.
         self.account: MachineAccount | None = None
         #: The role of the process that keeps data on its disks for others.
         self.storage_role = ""
@@ -146,16 +146,16 @@ class Machine:
         return next((daemon.running for daemon in self._daemons if daemon.is_life(whole)), ORIGINAL)
 
     def use(self, more_bytes: int) -> None:
-        """Change :attr:`used_bytes`: so many more are allocated on its disks."""
+        """Add ``more_bytes`` to :attr:`used_bytes`, the space allocated on its disks."""
         self.used_bytes += more_bytes
         self._on_use()
 
     def on_use(self, callback: Callable[[], object]) -> None:
-        """Call ``callback()`` from now on, and no other, after each change of ``used_bytes`` or of its disks."""
+        """Set the only callback that is called after each change of ``used_bytes`` or of its disks."""
         self._on_use = callback
 
     def announce(self) -> None:
-        """A process has changed in a way that matters for elided heartbeats: tell the listeners."""
+        """Notify the listeners that a process has changed in a way that matters for elided heartbeats."""
         self._changed(self)
 
     def crash(self, cause: str) -> None:
@@ -195,7 +195,7 @@ class Machine:
         self._settle("")
 
     def fail_stop(self, owner: Owner) -> None:
-        """End a process that cannot go on; if it is a daemon, it is restarted a little later."""
+        """End a process that cannot continue; if it is a daemon, it is restarted a little later."""
         owner.kill()
         for daemon in self._daemons:
             if daemon.is_life(owner):

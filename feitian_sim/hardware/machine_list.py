@@ -62,7 +62,7 @@ PUBLISHED: Mapping[tuple[str, ...], Callable[[Cells], dict[str, str]]] = Mapping
 )
 #: Columns that are no key of ``cluster.machine``.
 _OWN = ("name", "kind")
-#: Wrong cells after which no more are looked for.
+#: Number of invalid cells after which checking stops.
 _SHOWN = 5
 
 
@@ -161,6 +161,6 @@ def _in_words(error: ErrorDetails, columns: Container[str]) -> str:
 
 
 def _kind_name(machine: MachineConfig) -> str:
-    """A name for machines that the list gives none: ``96c-384GiB-8xV100M32``."""
+    """A name for a kind of machine that the list leaves unnamed: ``96c-384GiB-8xV100M32``."""
     name = f"{machine.cores}c-{format_size(machine.memory)}"
     return f"{name}-{machine.gpus}x{machine.gpu or 'gpu'}" if machine.gpus else name

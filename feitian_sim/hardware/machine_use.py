@@ -1,9 +1,9 @@
-"""Samples of what single machines use: cores, memory, GPUs, disks, network card.
+"""Samples of the utilisation of single machines: cores, memory, GPUs, disks, NIC.
 
-Nothing is sampled unless ``cluster.sample_machines`` asks for it, since each sample looks at every machine that it
-names. Cores are those of the machine's own queue and those that workers of applications hold; rates are those of the
-bulk transfers at the instant of the sample. Transfers that stand for those of a whole rack (bundles of a shuffle) are on
-no single card.
+Nothing is sampled unless ``cluster.sample_machines`` requests it, since each sample reads every machine that it names.
+Cores are those of the machine's own queue and those that workers of applications hold; rates are those of the bulk
+transfers at the instant of the sample. Transfers that represent those of a whole rack (bundles of a shuffle) are on no
+single NIC.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _WHOLE = 1000
 
 
 def tell_installed(datacenter: DataCenter) -> None:
-    """Publish what each server is made of, where the scenario names kinds or asks for samples."""
+    """Publish the hardware of each server, if the scenario names kinds or requests samples."""
     config = datacenter.config
     if not (config.inventory.is_mixed or config.sample_machines) or not datacenter.sim.facts.wants(MachineInstalled):
         return

@@ -127,7 +127,7 @@ def _cap_levels(net: Net, members: Ints) -> tuple[Floats, Ints, int]:
 
 
 def _correct(heap_share: Floats, heap_link: Ints, size: int, left: Floats, demand: Floats, growing: Ints) -> int:
-    """Bring the link with the least share to the top, its share corrected for flows frozen since it was pushed."""
+    """Bring the link with the smallest share to the top, its share corrected for flows frozen since it was pushed."""
     while size > 0:
         link = heap_link[0]
         if growing[link] == 0:
@@ -154,7 +154,7 @@ def _leave(net: Net, flow: int, left: Floats, demand: Floats, growing: Ints) -> 
 
 
 def _push(heap_share: Floats, heap_link: Ints, size: int, share: float, link: int) -> int:
-    """Add to the heap (least share first, then least link); returns its new size."""
+    """Add to the heap (smallest share first, then lowest link); returns its new size."""
     child = size
     while child > 0:
         parent = (child - 1) // 2
@@ -169,7 +169,7 @@ def _push(heap_share: Floats, heap_link: Ints, size: int, share: float, link: in
 
 
 def _pop(heap_share: Floats, heap_link: Ints, size: int) -> int:
-    """Remove the least entry; returns the heap's new size."""
+    """Remove the smallest entry; returns the heap's new size."""
     size -= 1
     share = heap_share[size]
     link = heap_link[size]

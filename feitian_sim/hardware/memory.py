@@ -1,11 +1,11 @@
-"""Main memory of a machine: how much its processes hold, and what the operating system does when it is full.
+"""Main memory of a machine: how much its processes hold, leaks, and the OOM killer.
 
-A process holds what its program says when somebody asks (:attr:`Daemon.holds`), beside a base and what it has leaked.
-Nothing else is computed, so memory costs nothing where nobody reads it.
+A process holds what its program reports on demand (:attr:`Daemon.holds`), plus a base and what it has leaked. Nothing
+else is computed, so memory costs nothing unless it is read.
 
-Memory becomes full only by leaks, since Fuxi grants no more than there is. Then the operating system kills the process
-that holds most, as Linux does (``mm/oom_kill.c``: ``oom_badness``), and its daemon restarts it. The instant is computed
-when a leak begins, and again when half of the time until then is over, since other processes may hold more by then.
+Memory becomes full only by leaks, since Fuxi grants no more than exists. Then the operating system kills the largest
+process, as Linux does (``mm/oom_kill.c``: ``oom_badness``), and its daemon restarts it. The instant is computed when a
+leak starts, and again when half of the time until then is over, since other processes may hold more by then.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ BASE_BYTES = 50_000_000
 
 
 class Leak:
-    """Memory that a process takes and never gives back, in each of its lives anew."""
+    """Memory that a process allocates and never frees; it restarts from zero in each incarnation."""
 
     __slots__ = ("bytes_per_s", "daemon", "since_ns")
 
@@ -53,7 +53,7 @@ class Memory:
         return sum([daemon.memory_bytes for daemon in self._machine.daemons if daemon.is_process])
 
     def leak(self, daemon: Daemon, bytes_per_s: int) -> Callable[[], None]:
-        """Let a process leak from now on; the result ends that, and gives back what has leaked."""
+        """Start a leak in a process; returns a function that ends it and frees the leaked memory."""
         leak = Leak(daemon, bytes_per_s, self._machine.sim.now)
         self.leaks[leak] = None
         self._look()
@@ -65,7 +65,7 @@ class Memory:
         return end
 
     def leaked_bytes(self, daemon: Daemon) -> int:
-        """Bytes that the present life of a process has leaked."""
+        """Bytes that the current incarnation of a process has leaked."""
         now_ns = self._machine.sim.now
         return sum(
             leak.bytes_per_s * (now_ns - max(leak.since_ns, daemon.since_ns)) // SECOND
@@ -74,7 +74,7 @@ class Memory:
         )
 
     def _look(self) -> None:
-        """Kill if memory is full, and set the timer for the next look."""
+        """Kill the largest processes while memory is full, and set the timer for the next check."""
         if self._timer is not None:
             self._timer.cancel()
             self._timer = None

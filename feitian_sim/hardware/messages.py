@@ -1,18 +1,18 @@
 """Messages: small transfers, one event each, with propagation, transmission, queueing, jitter and loss.
 
-A message leaves through its machine's network card, which sends one after the other at line rate. It travels, and
-enters through the receiver's card, which takes messages one after the other in order of arrival. The sender's queue is
-represented by the time until which its card is busy. The receiver's queue is computed when the first of the arrived
-messages would be received: on an idle card that is the only event of the message, and only a message that has to wait
-costs a second one. The packets of a large message are pipelined through both cards, unless a fault affects its path.
+A message leaves through its machine's NIC, which sends one after the other at line rate. It travels, and enters through
+the receiver's NIC, which takes messages one after the other in order of arrival. The sender's queue is represented by the
+time until which its NIC is busy. The receiver's queue is computed when the first of the arrived messages would be
+received: on an idle NIC that is the only event of the message, and only a message that has to wait costs a second one.
+The packets of a large message are pipelined through both NICs, unless a fault affects its path.
 
-A message on its way is independent of its sender: the sender's death no longer stops it, the receiver's does. Messages
-share both cards with bulk flows as :mod:`feitian_sim.hardware.sharing` says, unless ``cluster.sharing`` is null. Where
-it waits for a flow's piece before the receiver's card, that is a part of its way, so that it costs no second event. If
-the same flow crosses both cards, the message travels between its pieces, and waits and counts only once.
+A message in flight is independent of its sender: the sender's death no longer stops it, the receiver's does. Messages
+share both NICs with bulk flows as described in :mod:`feitian_sim.hardware.sharing`, unless ``cluster.sharing`` is null. A
+wait for a flow's piece at the receiver's NIC counts as travel time, so that it costs no second event. If the same flow
+crosses both NICs, the message travels between its pieces, and waits and counts only once.
 
 Over a clogged link nothing moves: messages are held and arrive when the clog ends. A fault injector decides about other
-faults of single messages (:mod:`.message_faults`); a run without one never asks.
+faults of single messages (:mod:`.message_faults`); a run without an injector skips that step.
 """
 
 from __future__ import annotations
@@ -32,7 +32,8 @@ if TYPE_CHECKING:
     from feitian_sim.hardware.topology import Station
 
 _UNSERVED = -1
-#: A thread that needs more for one message has its backlog timed anew when it gets faster. Others' backlog is short.
+#: A thread that needs longer for one message has its backlog rescheduled when it gets faster. Other threads have a short
+#: backlog.
 SLOW_THREAD_NS = 2 * MILLISECOND
 #: Draws of jitter that are computed at once for a new pair of machines: a connection and a few calls need as many.
 _FIRST_JITTERS = 16
@@ -42,7 +43,7 @@ _PACKET_BYTES = 9000
 
 
 def _overlap_ns(size_bytes: int, out_card_ns: int, in_card_ns: int) -> int:
-    """The time for which both cards work on a message at once: all but one packet, at the faster card."""
+    """The time for which both NICs work on a message at once: all but one packet, at the faster NIC."""
     return min(out_card_ns, in_card_ns) * max(0, size_bytes - _PACKET_BYTES) // max(1, size_bytes)
 
 
@@ -78,18 +79,18 @@ class _Message:
         return self.pair.target.name, self.deliver, self.args
 
     def replaced(self, card_ns: int, take_ns: int) -> _Message:
-        """Its successor with other times. Its own event cannot be taken back: that does nothing, and takes no time."""
+        """A replacement with other times. The original's event cannot be cancelled, so it becomes a no-op."""
         new = _Message(self.pair, card_ns, take_ns, self.tail_ns, 0, self.deliver, self.args, self.on_loss)
         self.deliver, self.on_loss, self.card_ns, self.take_ns = _nothing, None, 0, 0
         return new
 
 
 def _nothing(*_: object) -> None:
-    """The delivery of a message that another has replaced."""
+    """No-op delivery for a message that has been replaced."""
 
 
 class _Outlet:
-    """The queue before a sender's card: until when the card is busy."""
+    """The queue at a sender's NIC: the time until which the NIC is busy."""
 
     __slots__ = ("busy_ns", "free_ns")
 
@@ -99,7 +100,7 @@ class _Outlet:
 
 
 class _Inlet:
-    """The queues before a receiver's card and before the thread that takes messages in: first come, first served."""
+    """The FIFO queues at a receiver's NIC and at the thread that receives messages."""
 
     __slots__ = ("_free_ns", "_taken_ns", "busy_ns", "coming", "late", "thread_busy_ns")
 
@@ -135,7 +136,7 @@ class _Inlet:
         self.late.append(message)
 
     def clear(self, now_ns: int) -> None:
-        """Empty both queues, whose messages will arrive anew."""
+        """Empty both queues, whose messages will be posted again."""
         self._free_ns, self._taken_ns = min(self._free_ns, now_ns), min(self._taken_ns, now_ns)
 
 
@@ -193,8 +194,8 @@ class Messenger:
         self._next_number = 0
         # Messages held before clogged links: when each would have arrived, the message and its path.
         self._held: list[tuple[int, _Message, tuple[int, ...]]] = []
-        # Messages over a slow card that may not be through yet: when each has left and arrives, the message, its path,
-        # and how long it waits for bulk transfers at the receiver.
+        # Messages over a slow NIC that may not be through yet: when each has left and arrives, the message, its path, and
+        # how long it waits for bulk transfers at the receiver.
         self._slowed: deque[tuple[int, int, _Message, tuple[int, ...], int]] = deque()
         #: The fault injector for single messages, in a run whose scenario has such faults.
         self.injector: MessageInjector | None = None
@@ -226,11 +227,11 @@ class Messenger:
         on_loss: Callable[..., object] | None = None,
         on_copy: Callable[..., object] | None = None,
     ) -> None:
-        """Send ``lead_ns`` from now; ``deliver(*args)`` ``tail_ns`` after the target's card and its ``take_ns``.
+        """Send ``lead_ns`` from now; ``deliver(*args)`` ``tail_ns`` after the target's NIC and its ``take_ns``.
 
         ``take_ns`` is serial: one message after the other, as in one thread; the tail is not. ``on_loss(*args)`` is
-        called for a message that is lost on the way; only a model that sends it again may use it. ``on_copy(*args)`` is
-        called for each copy that a fault makes of it; without it, copies are dropped behind the target's card.
+        called for a message that is lost in transit; only a model that retransmits it may use it. ``on_copy(*args)`` is
+        called for each copy that a fault makes of it; without it, copies are dropped behind the target's NIC.
         """
         if not source.up:
             return
@@ -326,7 +327,7 @@ class Messenger:
     def _post(self, there_ns: int, path: tuple[int, ...], message: _Message, out_ns: int = 0, wait_ns: int = 0) -> None:
         """Let a message arrive, or hold it before a clogged link.
 
-        ``out_ns``: when it has left the sender's card. ``wait_ns``: its wait for bulk transfers, up to ``there_ns``.
+        ``out_ns``: when it has left the sender's NIC. ``wait_ns``: its wait for bulk transfers, up to ``there_ns``.
         """
         links = self._network.links
         if links.is_clogged(path):
@@ -354,7 +355,7 @@ class Messenger:
             self._post(max(there_ns, self._sim.now), path, message)
 
     def speed_up(self, link: int, ratio: float) -> None:
-        """A link has become faster: the messages that wait for its card take ``ratio`` of their remaining time."""
+        """A link has become faster: the messages that wait for its NIC take ``ratio`` of their remaining time."""
         now_ns = self._sim.now
         slowed, self._slowed = self._slowed, deque()
         for out_ns, there_ns, old, path, wait_ns in slowed:
@@ -430,7 +431,7 @@ class Messenger:
         return pair.is_well
 
     def latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
-        """Latency of a message on idle cards, without jitter."""
+        """Latency of a message on idle NICs, without jitter."""
         if source is target:
             return self._latency.local
         pair = self._pairs[source].get(target) or self._meet(source, target)

@@ -1,7 +1,7 @@
 """Network of one data centre: its topology, bulk flows, messages, and the faults of links and switches.
 
-Machines reach each other when both are up, no partition separates them and every link between is up. Flows whose
-machines cannot reach each other stand still; messages between them are lost.
+Machines reach each other when both are up, no partition separates them and every link between is up. Flows whose machines
+cannot reach each other stall; messages between them are lost.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class Keeper(Protocol):
         ...
 
     def forget_connections(self, machine: Station, peers: Callable[[Station], bool]) -> int:
-        """Let a machine forget its connections to such peers, which are not told. Returns how many."""
+        """Let a machine forget its connections to such peers, which are not notified. Returns how many."""
         ...
 
 
@@ -185,7 +185,7 @@ class Network:
     ) -> Flow:
         """Transfer bytes over exactly these links, as many machines' transfers in one: no crash of a machine stops it.
 
-        It ends as :meth:`transfer`; a link that is down holds it until the stall time-out.
+        It ends as :meth:`transfer`; a link that is down holds it until the stall timeout.
         """
         assert size_bytes >= 0, size_bytes
         assert weight > 0.0, weight
@@ -274,7 +274,7 @@ class Network:
         return self.connected(one, other) and self.connected(other, one)
 
     def message_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
-        """Latency of a message on idle cards, without jitter."""
+        """Latency of a message on idle NICs, without jitter."""
         return self.messenger.latency_ns(source, target, size_bytes)
 
     def carried(self) -> dict[str, Carried]:
@@ -330,7 +330,7 @@ class Network:
     def partition(self, groups: Sequence[Sequence[Station]], *, one_way: bool = False, bystanders: bool = False) -> int:
         """Cut the groups from each other; machines in no group form one of their own. Returns a token for :meth:`heal`.
 
-        ``one_way``: messages from a group to a later one are lost, while it receives from all (a card whose sender is
+        ``one_way``: messages from a group to a later one are lost, while it receives from all (a NIC whose transmitter is
         dead). ``bystanders``: machines in no group reach all, as over another network.
         """
         sides = {machine.index: side for side, group in enumerate(groups) for machine in group}

@@ -10,7 +10,7 @@ from functools import cache
 from feitian_sim.hardware.power_models import watts_at
 from feitian_sim.hardware.time_integral import TimeIntegral
 
-#: Units of load: a core or a disk that is busy counts as so many.
+#: Units of load in one busy core or disk.
 ONE = 1000
 _MICROWATTS = 10**6
 
@@ -60,7 +60,7 @@ class PowerDraw:
         self.load(0)
 
     def load(self, thousandths: int) -> None:
-        """Change the load: so many thousandths of a core or disk more are busy from now on; negative: fewer.
+        """Add ``thousandths`` of a core or disk to the load from now on; may be negative.
 
         Above full load, power does not rise.
         """
@@ -76,7 +76,7 @@ class PowerDraw:
             self.microwatts = microwatts
 
     def add_busy(self, duration_ns: int) -> None:
-        """Add the energy that full load takes above idle for some time; for work of which :meth:`load` is not told."""
+        """Add the energy of full load above idle for some time; for work that is not reported through :meth:`load`."""
         self._meter.add((self._working[self._working.full] - self._working[0]) * duration_ns)
         self._busy_shift += self._working.full * duration_ns
 
@@ -86,6 +86,6 @@ class PowerDraw:
         return (self._busy_shift + self._busy * self._meter.sim.now) // self._working.full
 
     def share(self, thousandths: int, duration_ns: int) -> int:
-        """The energy of a part of it for some time while all of it is busy, in femtojoules."""
+        """The energy of ``thousandths`` of a core for some time while the part is fully loaded, in femtojoules."""
         full = self._working.full
         return self._working[full] * thousandths * duration_ns // full

@@ -1,8 +1,8 @@
-"""The solver of flows' rates in two forms with the same bits: plain Python, or compiled by numba.
+"""The flow rate solver in two bit-identical forms: plain Python, or compiled by numba.
 
-The source is the same. Compiling it takes ten seconds, and loading what was compiled before takes one, which a process
-with few flows never earns back. So a process begins with the plain form, which reads the same arrays through memory
-views, and compiles or loads when it has spent about as long with it.
+The source is the same. Compiling it takes ten seconds, and loading a cached compilation takes one, which a process with
+few flows never earns back. So a process starts with the plain form, which reads the same arrays through memory views, and
+compiles or loads once it has spent about as long with it.
 """
 
 from __future__ import annotations

@@ -16,12 +16,11 @@ from feitian_sim.kernel.versions import version_numbers
 class Release:
     """Release of a module. The defaults describe software without a fault.
 
-    ``start_ns``: how long a process needs from its start until it runs; ``memory_bytes``: what it holds beside the
-    normal; ``answer_ns``: by how much each answer is later; ``fails``: share of the calls that it answers with an error,
-    at once and without doing anything; ``damages``: share of the answers with data of files whose bytes are wrong;
-    ``crashes_after_ns``: after how long a process ends by itself, on average, 0 for never; ``understands``: older
-    versions of its module whose messages it can read, None for all; ``parameters``: keys and values of the module's
-    section of the scenario that it brings, as that has them.
+    ``start_ns``: startup time of a process; ``memory_bytes``: extra memory that it holds; ``answer_ns``: latency added to
+    each answer; ``fails``: share of the calls that it answers with an error, at once and without effect; ``damages``:
+    share of the answers with file data whose bytes are corrupted; ``crashes_after_ns``: mean time until a process
+    crashes, 0 for never; ``understands``: older versions of its module whose messages it can read, None for all;
+    ``parameters``: keys and values that it sets in the module's section of the scenario, in that section's form.
     """
 
     module: str

@@ -1,6 +1,6 @@
-"""Placement of the servers of a small replicated service: one per rack, as long as there are racks.
+"""Rack-aware placement of the servers of a small replicated service: one per rack, where possible.
 
-So the loss of a rack, its switch or its power takes one of them. With fewer racks than servers the racks take turns.
+The loss of a rack, its switch or its power then takes down one server. With too few racks, placement is round robin.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ T = TypeVar("T")
 
 
 def spread_over_racks(racks: Sequence[Sequence[T]], count: int, place: int = 0) -> tuple[T, ...]:
-    """``count`` different machines, or all there are: from each rack in turn, beginning at its machine ``place``.
+    """Up to ``count`` distinct machines, round robin over the racks, starting at index ``place`` in each.
 
-    Services that begin at different places stand on different machines while racks have so many.
+    Services with different ``place`` values run on different machines if the racks are large enough.
     """
     turns = max((len(rack) for rack in racks), default=0)
     inside = [[rack[(place + turn) % len(rack)] if turn < len(rack) else None for turn in range(turns)] for rack in racks]

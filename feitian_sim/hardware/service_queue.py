@@ -14,7 +14,7 @@ from typing import Any, Protocol
 from feitian_sim.hardware.power_draw import ONE, PowerDraw
 from feitian_sim.kernel import Owner, Simulation
 
-#: Duration of a job at full speed: nanoseconds, or a function that returns them when its service begins.
+#: Duration of a job at full speed: nanoseconds, or a function that returns them when its service starts.
 Service = int | Callable[[], int]
 
 
@@ -24,7 +24,7 @@ class Job:
     __slots__ = ("account", "args", "at_once", "callback", "dropped", "has_begun", "owner", "rank", "service", "since_ns")
     #: The account of its process, set where accounts are kept.
     account: Any
-    #: When it began to wait, set when it has to.
+    #: When it started to wait; set only if it is queued.
     since_ns: int
     #: Its place among waiting jobs, set by a queue that orders them.
     rank: float
@@ -45,10 +45,10 @@ class Job:
 
 
 class QueueAccount(Protocol):
-    """Account of a queue, told when a job is served."""
+    """Usage account of a queue, notified when a job is served."""
 
     def began(self, job: Job) -> None:
-        """The service of a job begins."""
+        """The service of a job starts."""
         ...
 
     def ended(self, job: Job, *, done: bool) -> None:
@@ -62,7 +62,7 @@ class ServiceQueue:
     def __init__(self, sim: Simulation, servers: int) -> None:
         self._sim = sim
         self.servers = servers
-        #: Service times are multiplied by this; a job in service keeps the factor with which it began.
+        #: Service times are multiplied by this; a job in service keeps the factor with which it started.
         self.slow_factor = 1.0
         #: Owners whose jobs take longer than others', and by how much.
         self.slow_owners: dict[Owner, float] = {}
@@ -90,7 +90,7 @@ class ServiceQueue:
 
     @property
     def oldest(self) -> Job | None:
-        """The job that came first of those that are served or wait; None where there is none."""
+        """The oldest job, in service or waiting; None if there is none."""
         return next(iter(self._served), self._waiting[0] if self._waiting else None)
 
     def jobs_of(self, owner: Owner) -> tuple[int, int]:
@@ -115,7 +115,7 @@ class ServiceQueue:
         return job
 
     def hold(self, held: bool) -> None:
-        """Stop all servers, so that no job begins or ends (True), or let them go on (False)."""
+        """Suspend all servers, so that no job starts or ends (True), or resume them (False)."""
         self._held = held
         if not held:
             stuck, self._stuck = self._stuck, []

@@ -1,29 +1,29 @@
-"""Sharing of a disk or a network card between small requests and bulk transfers, in classes with weights.
+"""Weighted fair sharing of a disk or a NIC between small requests and bulk transfers, by traffic class.
 
-Small requests are the requests in a disk's queue (:mod:`.disk_queue`), and the messages of a card. A bulk transfer is
-served in pieces, and nothing interrupts a piece. The rule is a deficit round robin (Shreedhar and Varghese, SIGCOMM 1995)
-in which small requests go first:
+Small requests are the requests in a disk's queue (:mod:`.disk_queue`), and the messages of a NIC. A bulk transfer is
+served in pieces, which are not preempted. The rule is a deficit round robin (Shreedhar and Varghese, SIGCOMM 1995) in
+which small requests go first:
 
-- A small request waits for the piece that is being served, and for no other, while small requests take no more than
-  their share. The time that they take is owed to the bulk transfers, in proportion to the weights.
-- When a whole piece is owed, it is served before the next small request. So on a disk that all want, each gets its
-  weight / (sum of the weights).
+- A small request waits only for the piece in service, as long as small requests take no more than their share. The time
+  that they take is owed to the bulk transfers, in proportion to the weights.
+- When a whole piece is owed, it is served before the next small request. So on a contended disk, each gets its weight /
+  (sum of the weights).
 - A small request has the weight of its class (messages and syncs: ``online``), and all bulk transfers of a class together
   have the weight of that class. So users do not wait longer because a job has more transfers in flight.
 - After small requests have interrupted the bulk transfers of a hard disk, the head must return to their data: the next
   piece takes one positioning longer.
-- Bulk transfers share what is left among themselves: each has the weight of its class, as each process has that of its IO
+- Bulk transfers share the remaining capacity: each has the weight of its class, as each process has that of its IO
   priority in Linux.
-- Without classes all weights are equal and there is one queue, first come, first served: on a full disk a small request
-  waits for a piece of every bulk transfer.
+- Without classes all weights are equal and there is one FIFO queue: on a saturated disk a small request waits for a piece
+  of every bulk transfer.
 
-The pieces are computed, never simulated: a bulk transfer stays one flow (:mod:`.flows`). Its pieces follow each other at
-the distance that its rate gives them. The bulk transfers stand still for the time that small requests take, on a card
-counted in whole pieces. Where they do not use all of a disk or card, its free time is used up first.
+The pieces are computed, never simulated: a bulk transfer stays one flow (:mod:`.flows`). Its rate determines the interval
+between its pieces. Bulk transfers stall for the time that small requests take, on a NIC counted in whole pieces. If they
+do not saturate a disk or NIC, its idle time is used up first.
 
-Approximations: while a transfer stands still, no other gets what it leaves free on other links. A change of rates moves
-the borders of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths share
-a link, all count with their mean length, weighted by rate.
+Approximations: while a transfer stalls, no other gets the capacity that it frees on other links. A change of rates moves
+the boundaries of pieces. A transfer that is smaller than a piece is one shorter piece; where pieces of several lengths
+share a link, all count with their mean length, weighted by rate.
 """
 
 from __future__ import annotations
@@ -41,17 +41,17 @@ if TYPE_CHECKING:
 
 #: Class of a transfer: users wait for it; it is ordinary work; it can wait (repairs, moves).
 TrafficClass = Literal["online", "normal", "background"]
-#: A link counts as full from this use on: rates are rounded.
+#: Utilisation at which a link counts as saturated; below 1 because rates are rounded.
 FULL = 0.999
 #: The default of ``disk_piece``, which also divides small requests from bulk transfers where nothing is shared.
 DISK_PIECE_BYTES = 1280 << 10
-#: Free time of a link that transfers below its capacity can make up for later, in pieces: their buffers.
+#: Idle time, in pieces, that transfers on an unsaturated link can make up for later; models their buffers.
 _SPARE_PIECES = 10
 _NEVER_NS = -(1 << 62)
 
 
 class SharingConfig(StrictModel):
-    """The weights and pieces by which classes of traffic share disks and network cards."""
+    """The weights and piece sizes by which traffic classes share disks and NICs."""
 
     classes: bool = Field(
         default=True,
@@ -95,12 +95,12 @@ class SharingConfig(StrictModel):
     )
 
     def weight(self, traffic_class: TrafficClass) -> float:
-        """Weight of a bulk transfer, in that of the class normal; 1 without classes."""
+        """Weight of a bulk transfer, relative to the class normal; 1 without classes."""
         return float(getattr(self, traffic_class)) / self.normal if self.classes else 1.0
 
 
 class SharedLink:
-    """A disk's or a card's link that small requests share with bulk transfers."""
+    """The link of a disk or NIC, shared by small requests and bulk transfers."""
 
     __slots__ = (
         "_engine", "_has_classes", "_last_ns", "_left_before_ns", "_left_ns", "_link", "_online", "_only_class",
@@ -114,11 +114,11 @@ class SharedLink:
         self._piece_bytes = piece_bytes
         self._has_classes = config.classes
         self._online = config.weight("online")
-        #: Classes of the bulk transfers on the link, by slot. While there is none, small requests need not ask.
+        #: Classes of the bulk transfers on the link, by slot. While it is empty, small requests never wait here.
         self.flows: dict[int, TrafficClass] = {}
         # Sizes of the transfers that are smaller than a piece, by slot.
         self._short: dict[int, int] = {}
-        # The class of all bulk transfers since there was none; None if they had several.
+        # The class of all bulk transfers since the link was last idle; None if they had several.
         self._only_class: TrafficClass | None = None
         # As of the last solve: the share of the link that bulk transfers use, the time that they are owed for each
         # nanosecond of a small request, the time of a piece.
@@ -133,16 +133,16 @@ class SharedLink:
         self._taken_ns = self._since_ns = 0
         # Free time of the link that small requests have not used.
         self._spare_ns = 0.0
-        #: When the first piece began, by :meth:`bulk_ns`.
+        #: When the first piece started, by :meth:`bulk_ns`.
         self.first_piece_ns = 0
         # When a disk's head last left the data of the bulk transfers, by the same clock. That clock is set back by the
-        # time of the head's return, so it reaches this value again when the next piece begins.
+        # time of the head's return, so it reaches this value again when the next piece starts.
         self._left_ns = self._left_before_ns = _NEVER_NS
         #: The positioning that the last small request has caused the bulk transfers.
         self.resumed_ns = 0
 
     def enter(self, slot: int, traffic_class: TrafficClass, size_bytes: int, now_ns: int) -> None:
-        """Add a bulk transfer that has begun; the first one begins with a piece."""
+        """Add a bulk transfer that has started; the first one starts a new piece."""
         if not self.flows:
             self._left_ns = self._left_before_ns = _NEVER_NS
             self._spare_ns = 0.0
@@ -161,7 +161,7 @@ class SharedLink:
         self._short.pop(slot, None)
 
     def bulk_ns(self, at_ns: int) -> int:
-        """Time that was left to bulk transfers until then; small requests pass it to :meth:`wait_ns`."""
+        """Time available to bulk transfers up to ``at_ns``; small requests pass it to :meth:`wait_ns`."""
         if self._until_ns <= at_ns:
             bulk_ns = at_ns - self._served_ns
             # While the head returns, the next piece has started.
@@ -255,12 +255,12 @@ class SharedLink:
             self._piece_ns = max(1, int(piece_bytes / capacity * SECOND))
 
     def _take(self) -> None:
-        """Let the bulk transfers stand still for what small requests took beyond the link's free time."""
+        """Stall the bulk transfers for the time that small requests took beyond the link's idle time."""
         use, excess_ns = self._use, float(self._taken_ns)
         if use < FULL:
             excess_ns -= self._spare_ns + (1.0 - use) * (self._until_ns - self._since_ns)
         if excess_ns > 0.0:
-            # Transfers that use a share of the link need that much longer for the same time of it.
+            # Transfers that use only a share of the link lose proportionally more time.
             self._engine.set_back(self.flows, min(self._taken_ns, int(excess_ns / use)))
         self._spare_ns = min(max(0.0, -excess_ns), _SPARE_PIECES * self._piece_ns)
         self._taken_ns, self._since_ns = 0, self._until_ns

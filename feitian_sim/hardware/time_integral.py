@@ -1,4 +1,4 @@
-"""Time integral: how much a level that changes in steps has added up to, exactly and without an event."""
+"""Time integral of a piecewise constant level, computed exactly and without events."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from feitian_sim.kernel import Simulation
 
 
 class TimeIntegral:
-    """Integral of a level over time since the start: of watts it is the energy, of busy cores the processor time.
+    """Integral of a level over time since the start: energy for watts, CPU time for busy cores.
 
-    Level and time are whole numbers, so no rounding adds up. Only a change of the level costs anything.
+    Level and time are integers, so no rounding error accumulates. Only a change of the level costs anything.
     """
 
     __slots__ = ("level", "shift", "sim")
@@ -20,7 +20,7 @@ class TimeIntegral:
         self.shift = 0
 
     def change(self, by: int) -> None:
-        """The level rises by so much now; negative: it falls."""
+        """Raise the level by ``by`` now; a negative value lowers it."""
         self.level += by
         self.shift -= by * self.sim.now
 
@@ -29,7 +29,7 @@ class TimeIntegral:
         self.change(level - self.level)
 
     def add(self, amount: int) -> None:
-        """Add to the integral what has come beside the level."""
+        """Add an amount directly to the integral, independently of the level."""
         self.shift += amount
 
     @property

@@ -1,8 +1,8 @@
 """Topology: the links between machines, in a tree or a fat tree, and their graph for drawing.
 
 Routes are sequences of directed links. In a fat tree the path is chosen by a hash of the two machines and the flow's
-number (ECMP), which is the same in every run, among the paths whose links are up. Routing converges at once
-(milliseconds in a real fabric, far below the time-outs of what runs over it), and the other flows keep their path.
+number (ECMP), which is the same in every run, among the paths whose links are up. Routing converges at once (milliseconds
+in a real fabric, far below application timeouts), and the other flows keep their path.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ class Topology:
         self._nic_down: list[int] = []
         by_rack = [[kind.machine.nic for kind in kinds] for kinds in config.inventory.by_rack()]
         cards_bps = [card for cards in by_rack for card in cards]
-        #: The network cards of each rack of servers together, bits per second.
+        #: Total NIC bandwidth of each rack of servers, bits per second.
         self.rack_cards_bps = [sum(cards) for cards in by_rack]
         for machine in machines:
             client = machine.rack == config.racks
@@ -111,7 +111,7 @@ class Topology:
     def _join(
         self, name: str, one: str, other: str, rate: float, link_class: str, pair: str | None = None
     ) -> tuple[int, int]:
-        """A link in both directions, up from ``one`` to ``other`` and down; faults call it ``pair``."""
+        """Add a bidirectional link, up from ``lower`` to ``other`` and down; faults call it ``pair``."""
         up = self._links.add(f"{name}/up", rate, link_class)
         down = self._links.add(f"{name}/down", rate, link_class)
         self.pairs.setdefault(pair or name, []).extend((up, down))

@@ -1,14 +1,14 @@
-"""The chain of causes of one step, back to its root.
+"""The causal chain of one step, back to its root cause.
 
-Nearly every step has one cause. Three questions need an answer:
+Nearly every step has one cause. Three cases need a decision:
 
-* *What let it go on?* Work that waited in a queue follows from where it was put there. It follows from what let it go on
-  if that was a part of the same work, or if it waited for more than half of the time that is to be explained: then the
-  work before it is the reason. What was possible only since a state began is measured in the same way.
-* *Was it answered from its own work?* A server may take requests from a queue, or answer many at once. So the same
-  question is asked where a call arrives and where its answer does.
-* *Why is an answer missing?* The server and the way to it were whole. So the server was still at work: it answered later,
-  or was itself waiting for an answer, of which the same is asked.
+* *What unblocked it?* Queued work follows from the step that enqueued it. It follows from the step that unblocked it if
+  that was part of the same work, or if it waited for more than half of the time to be explained: then the work ahead of
+  it is the reason. Work that had to wait for a state is treated in the same way.
+* *Was it answered from its own work?* A server may take requests from a queue, or answer many at once. So the same rule
+  applies where a call arrives and where its reply does.
+* *Why is a reply missing?* The server and the path to it were healthy. So the server was still busy: it replied later, or
+  was itself waiting for a reply, to which the same rule applies.
 """
 
 from __future__ import annotations
@@ -51,9 +51,9 @@ class CauseChains:
         self._by_answer, self._by_arrival = _sorted(self._ended), _sorted(_column(calls.arrived))
 
     def back_from(self, step: int, start_ns: int | None = None) -> Iterator[Step]:
-        """The steps from this one back to its root. ``start_ns``: when that which is to be explained began."""
+        """The steps from this one back to its root. ``start_ns``: start of the interval to be explained."""
         now_ns = self._causes.times[step]
-        # Without a beginning no wait is long.
+        # Without a start time, no wait counts as long.
         span = _Span(0, now_ns + 1) if start_ns is None else _Span(start_ns, max(1, (now_ns - start_ns) // 2))
         seen: dict[int, None] = {}
         while step not in seen:
@@ -65,15 +65,15 @@ class CauseChains:
             step = self._before(found, span)
 
     def last_call_of(self, label: Label, began_ns: int) -> int:
-        """The step that follows from the last call of an operation that has not ended; 0 if there is none.
+        """The step that follows from the last call of an unfinished operation; 0 if there is none.
 
-        The operation is the one with this label that began then.
+        The operation is identified by its label and its start time.
         """
         causes, calls = self._causes, self._causes.calls
         first = bisect_left(causes.times, began_ns)
         while first < len(causes) and causes.times[first] == began_ns and causes[first].label != label:
             first += 1
-        # Which steps belong to its work: each is marked if the one before it in the same work is.
+        # Mark the steps of the operation: a step is marked if its predecessor in the same work is.
         own = bytearray(len(causes) - first)
         own[:1] = b"\1"
         for step in range(first + 1, len(causes)):
@@ -107,7 +107,7 @@ class CauseChains:
         return step.cause
 
     def _let_go(self, step: Step, asked: int, let_go: int, span: _Span) -> int:
-        """The cause of a step that was asked for in one step and let go on by another."""
+        """The cause of a step that was requested in one step and unblocked by another."""
         if not asked or step.time_ns - self._causes.times[asked] > span.long_ns:
             return let_go
         for earlier in self._work_before(let_go):
@@ -118,7 +118,7 @@ class CauseChains:
         return asked
 
     def _is_late(self, step: int, span: _Span) -> bool:
-        """Whether the state that a step needed began late."""
+        """Whether the state that a step needed started late."""
         return self._causes.times[self._causes.others[step]] - span.start_ns > span.long_ns
 
     def _work_before(self, step: int) -> Iterator[int]:
@@ -132,7 +132,7 @@ class CauseChains:
         return self._causes.others[step] if cause < 0 or self._causes.sort(step) == STATE else cause
 
     def _missing(self, call: int, gave_up: int, asked: list[int]) -> int:
-        """The step that kept a call without an answer until the step in which its caller gave up."""
+        """The step that left a call unanswered until the step in which its caller gave up."""
         calls = self._causes.calls
         if calls.answered[call] > gave_up:
             return calls.answered[call]
@@ -148,7 +148,7 @@ class CauseChains:
 
 
 class _Span(NamedTuple):
-    """What is to be explained: when it began, and from when on a part of it is a long one."""
+    """The interval to be explained: its start, and the threshold above which a wait counts as long."""
 
     start_ns: int
     long_ns: int

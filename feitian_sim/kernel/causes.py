@@ -1,19 +1,19 @@
-"""Causes: which event led to which, recorded in one place, for ``feitian why``.
+"""Causal tracing: records which event led to which, in one place, for ``feitian why``.
 
 A run with causes is a :class:`CausalSimulation`. It handles the same events in the same order as an ordinary one, and
-numbers them as *steps*. What is scheduled in a step has that step as its cause. What the queue of events cannot tell is
-stated by models, through methods of the simulation that do nothing in an ordinary run:
+numbers them as *steps*. An event scheduled in a step has that step as its cause. Models declare the causes that the event
+queue does not show, through methods of the simulation that are no-ops in an ordinary run:
 
 * ``continuation(callback)``: the callback follows from now, whichever event calls it. A transfer ends in an event that
   the last change of any other transfer has scheduled.
 * ``queued(callback)``: the callback waits in a queue. It follows from now, unless the wait itself is what matters.
-* ``on_behalf(state, callback)``: as ``queued``, where the callback is not at hand when the work goes into the queue.
+* ``on_behalf(state, callback)``: as ``queued``, where the callback is not available when the work is enqueued.
 * ``begins(state)`` and ``blame(state)``: something fails because of a state, such as a machine that is down. It follows
-  from the event in which the state began. A fact may say so itself (``due_to``).
-* ``needs(state)``: something was possible only since that state began.
+  from the event in which the state started. A fact may declare this itself (``due_to``).
+* ``needs(state)``: something was possible only since that state started.
 
-A missing answer has a cause too, which is looked for only when somebody asks (:mod:`.cause_chain`). Here is kept what
-that needs: the way of each call (:class:`Calls`).
+A missing reply has a cause too, which is computed on demand (:mod:`.cause_chain`) from the path of each call, recorded
+here (:class:`Calls`).
 
 A step takes 20 bytes, a call 24. Labels are few, since they name no arguments.
 """
@@ -73,7 +73,7 @@ class Calls:
         self.sent, self.arrived, self.answered, self.ended = (array("i", [0]) for _ in range(4))
 
     def send(self, number: int, caller: int, step: int) -> None:
-        """A process makes a call. Numbers rise; those of calls that never left are skipped."""
+        """Record a call of a process. Numbers increase; those of calls that were never sent are skipped."""
         for column in (self.callers, self.servers, self.sent, self.arrived, self.answered, self.ended):
             column.extend([0] * (number + 1 - len(column)))
         self.callers[number] = caller
@@ -81,7 +81,7 @@ class Calls:
 
 
 class Causes:
-    """The steps of one run, with the facts that were told in each."""
+    """The steps of one run, with the facts emitted in each."""
 
     def __init__(self) -> None:
         self.times = array("q", [0])
@@ -90,7 +90,7 @@ class Causes:
         self._labels = array("i", [0])
         self._numbers: dict[Label, int] = {("start",): 0}
         self._names: list[Label] = [("start",)]
-        #: For each kind of fact, the steps in which they were told, in order: as the rows of its table. And its class.
+        #: For each kind of fact, the steps that emitted it, in the order of its table's rows; and its class.
         self.told: dict[str, array[int]] = {}
         self.facts: dict[str, type[Fact]] = {}
         self.calls = Calls()
@@ -128,7 +128,7 @@ class CausalSimulation(Simulation):
         self.causes = causes
         #: The present step.
         self.cause = START
-        # For each state the step in which it began last, and its words.
+        # For each state, the step in which it last started, and its description.
         self._states: dict[str | int, tuple[int, str]] = {}
         super().__init__(*args, **options)
         self.unfinished = _Operations(self)
@@ -178,7 +178,7 @@ class CausalSimulation(Simulation):
     def _happen(self, cause: int, callbacks: list[Any], event: Event) -> None:
         self.cause = self.causes.add(self.now, cause, _event_label(callbacks, event))
 
-    # What models state
+    # Causes declared by models
 
     def continuation(self, callback: C) -> C:
         """See :class:`Simulation`."""
@@ -230,7 +230,7 @@ class CausalSimulation(Simulation):
             steps = self.causes.told[item.kind] = array("i")
             self.causes.facts[item.kind] = type(item)
         if item.is_root:
-            # One event may strike several targets: what follows is due to this one.
+            # One event may inject faults into several targets: the following steps are due to this fault.
             self.cause = self.causes.add(self.now, self.cause, (ROOT, item.kind, *map(str, type(item).values(item))))
         elif item.due_to:
             self.blame(item.due_to.format(item=item))
@@ -238,7 +238,7 @@ class CausalSimulation(Simulation):
 
 
 class _Operations(UnfinishedWork):
-    """Makes each operation that begins a step."""
+    """Records the start of each operation as a step."""
 
     __slots__ = ("_sim",)
 
@@ -271,7 +271,7 @@ def _call_label(handler: Any, args: tuple[Any, ...]) -> Label:
             sort = WORK
         else:
             break
-    # What is carried comes first, or last where other arguments were bound before.
+    # The payload is the first argument, or the last if other arguments were bound before.
     for carried in args[:1] + args[-1:]:
         if hasattr(carried, "cause_label"):
             label: Label = carried.cause_label()

@@ -19,7 +19,7 @@ Policy = TypeVar("Policy", bound=BaseModel)
 
 
 class StrictModel(BaseModel):
-    """Base class of the parts of a scenario: immutable, with documented fields; unknown keys are refused."""
+    """Base class of the parts of a scenario: immutable, with documented fields; unknown keys are rejected."""
 
     # A validator is built when it is first used: most models are only read as a part of the scenario, or not at all.
     model_config = ConfigDict(extra="forbid", frozen=True, validate_default=True, defer_build=True)
@@ -31,7 +31,7 @@ class FileOrKeys(StrictModel):
     With a file, these keys must have their defaults, and the resolved scenario omits them.
     """
 
-    #: What the file gives, for messages: "the mix".
+    #: What the file provides, for messages: "the mix".
     file_gives: ClassVar[str]
     file_replaces: ClassVar[tuple[str, ...]]
 

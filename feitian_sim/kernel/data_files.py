@@ -82,7 +82,7 @@ def open_text(path: Path) -> io.TextIOWrapper:
 
 
 def check_columns(path: Path, line: int, header: Sequence[str], needed: Iterable[str], remedy: str = "") -> None:
-    """Raises ScenarioError that names every needed column that the header lacks, and the most similar column it has."""
+    """Raise ScenarioError naming each required column missing from the header, and its closest match."""
     missing = [name for name in dict.fromkeys(needed) if name not in header]
     if missing:
         named = ", ".join(map(repr, missing))

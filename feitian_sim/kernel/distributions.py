@@ -268,7 +268,7 @@ class Bathtub(Distribution):
 
     @cached_property
     def _periods(self) -> tuple[list[float], ...]:
-        """The beginning of each period, its rate per nanosecond, and the cumulative hazard at its beginning."""
+        """The start of each period, its rate per nanosecond, and the cumulative hazard at its start."""
         begins, rates = np.array((0, *self.ages), dtype=np.float64), np.array(self.rates) / SECOND
         return begins.tolist(), rates.tolist(), [0.0, *np.cumsum(np.diff(begins) * rates[:-1]).tolist()]
 

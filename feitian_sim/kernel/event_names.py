@@ -136,7 +136,7 @@ def function_name(handler: Any) -> str:
 def _function(handler: Any) -> tuple[str, str]:
     """Qualified name of a function with its module, and its source line."""
     method: Any = getattr(handler, "__func__", None)
-    # Functions that are created anew for each call would fill the table.
+    # Do not cache functions that are created for each call: they would fill the table.
     if method is None or "<locals>" in getattr(method, "__qualname__", "<locals>"):
         return _looked_up(handler if method is None else method)
     found = _functions.get(method)
@@ -215,7 +215,7 @@ _fields: dict[type, tuple[str, ...]] = {}
 
 
 def _content(message: Any) -> str:
-    """A message by its class and its plain values, in which two messages of one class differ if they differ at all."""
+    """A message as its class and its plain values, which distinguish messages of the same class."""
     kind = type(message)
     names = _fields.get(kind)
     if names is None:

@@ -26,9 +26,9 @@ _NORMAL = 1
 _NOTHING_READY = 3
 _FIRST_SHIFT = 16  # Buckets of 2**16 keys, 8 microseconds.
 _WIDEST_SHIFT = 58
-#: Refills between two looks at the width of the buckets.
+#: Refills between two checks of the bucket width.
 _LOOK_EVERY = 64
-#: Entries taken out between two counts of the waiting ones: at least so many, and 2**-_COUNTED_SHARE of them.
+#: Entries dequeued between two counts of the queue: at least _COUNT_AFTER, and 2**-_COUNTED_SHARE of the queue.
 _COUNT_AFTER, _COUNTED_SHARE = 4096, 3
 #: Buckets with fewer entries than _FEW on average are made wider; up to _ENOUGH, as long as few entries come late.
 _FEW, _ENOUGH = 16, 256
@@ -39,7 +39,7 @@ _TOO_MANY, _MANY_READY, _FIT_READY = 4096, 256, 96
 _COMPACT_AT_LEAST = 4096
 #: An entry that comes late into a list of 2**_LATE_COST costs as much as one that is moved to another bucket (measured).
 _LATE_COST = 12
-#: More cancelled timers than this between two looks, or a share of a bucket above 2**-_FEW_STALE, are many.
+#: Thresholds for filtering cancelled timers: a count between two checks, and a share 2**-_FEW_STALE of a bucket.
 _MANY_STALE, _FEW_STALE = 64, 3
 
 _key = itemgetter(0)
@@ -79,12 +79,12 @@ class EventQueue:
         self._order: list[int] = []
         self._refills = 0
         self._seen = 0
-        #: Entries that have come into ``ready`` since the last look at the width of the buckets.
+        #: Entries inserted into ``ready`` since the last check of the bucket width.
         self.late = 0
         # Entries to be taken out before all waiting entries may be moved again, and before they are counted again.
         self._unpaid = 0
         self._uncounted = 0
-        # Whether so many entries are cancelled that removing them before sorting is worth it.
+        # Whether enough entries are cancelled to make removing them before sorting worthwhile.
         self._sift = False
         self._compact_at = _COMPACT_AT_LEAST
 
@@ -113,7 +113,7 @@ class EventQueue:
             bucket.append(entry)
 
     def open(self, entry: Entry) -> None:
-        """Begin a new bucket with an entry that is due beyond the horizon."""
+        """Start a new bucket with an entry that is due beyond the horizon."""
         number = entry[0] >> self.shift
         self.buckets[number] = [entry]
         heappush(self._order, -number)
@@ -150,7 +150,7 @@ class EventQueue:
         return None
 
     def suppress_scheduling(self, is_suppressed: bool) -> None:
-        """While scheduling is suppressed, every entry looks due before the horizon: there the simulation checks it."""
+        """While scheduling is suppressed, every entry appears due before the horizon, where the simulation checks it."""
         if is_suppressed:
             self._open_horizon, self.horizon = self.horizon, float("-inf")
         else:

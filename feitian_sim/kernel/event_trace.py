@@ -1,11 +1,11 @@
 """Event trace of a run, for finding the first difference between two runs.
 
 :class:`EventHash` only hashes every event. :class:`EventRecorder` names each event and chains the names, and the
-canonical facts that the event emitted, in one hash. It keeps a checkpoint of the hash every so many events. Because the
-hash is chained, two traces that differ once differ ever after, and bisection finds the first checkpoint that differs.
-In a window of event numbers it keeps the whole lines. Events are numbered from 0 in order; facts emitted before the
-first event belong to number -1. A line's place in the source is kept but not compared: a line added at the head of a
-file moves all lines below it.
+canonical facts that the event emitted, in one hash. It checkpoints the hash at a fixed interval of events. Because the
+hash is chained, two traces that differ once differ ever after, and bisection finds the first checkpoint that differs. In
+a window of event numbers it keeps the whole lines. Events are numbered from 0 in order; facts emitted before the first
+event belong to number -1. A line's source location is kept but not compared: a line added at the head of a file moves all
+lines below it.
 """
 
 from __future__ import annotations

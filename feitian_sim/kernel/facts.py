@@ -67,7 +67,7 @@ def fact(
 
 def _writer(kind: str, names: tuple[str, ...]) -> Callable[[Any], str]:
     """Makes the function that writes the line of a fact: its kind, then the values of its fields."""
-    # repr keeps every bit of a float and tells "1" from 1.
+    # repr keeps every bit of a float and distinguishes "1" from 1.
     shown = _SEPARATOR.join(f"{{item.{name}!r}}" for name in names)
     found: Callable[[Any], str] = eval(f"lambda item: f'{kind}{_SEPARATOR}{shown}'")
     return found
@@ -96,7 +96,7 @@ class FactBus:
         self._now = now
         self._by_kind: dict[str, list[Subscriber]] = {}
         self._to_all: list[Subscriber] = []
-        # By class, for the classes that were published or asked about; cleared by the next subscription.
+        # By class, for the classes that were published or queried; cleared by the next subscription.
         self._plans: dict[type[Fact], _Plan] = {}
         self._wanted: dict[type[Fact], bool] = {}
         self._hash = blake2b(digest_size=16)

@@ -1,9 +1,9 @@
 """Huge pages for Python's heap, which make a large run faster and change nothing in its results.
 
 Each event of a large cluster reads objects that are spread over gigabytes. With pages of 4 KiB nearly every such read
-misses the processor's cache of addresses (TLB). Linux 6.1 and later moves memory into pages of 2 MiB on request
-(``MADV_COLLAPSE`` in madvise(2)). Measured with 1,000 busy machines and a heap of 1.8 GB: an eighth less processor time.
-On other systems nothing happens.
+misses the CPU's address cache (TLB). Linux 6.1 and later moves memory into pages of 2 MiB on request (``MADV_COLLAPSE``
+in madvise(2)). Measured with 1,000 busy machines and a heap of 1.8 GB: an eighth less CPU time. On other systems nothing
+happens.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ _HUGE_PAGE_BYTES = 2 << 20
 
 
 def use_huge_pages() -> None:
-    """Ask the operating system to move the heap, as it is now, into huge pages. A refusal is ignored."""
+    """Request that the operating system move the current heap into huge pages. Errors are ignored."""
     if sys.platform != "linux":
         return
     with suppress(OSError):

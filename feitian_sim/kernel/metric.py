@@ -3,17 +3,17 @@
 Each subsystem declares its metrics in ``metrics.py`` as a tuple of :class:`Metric`; the command, expectations, tables and
 the report read them there. Most are computed by one of the functions here: :func:`count`, :func:`total`, :func:`largest`,
 :func:`lasted`, :func:`failovers`. A metric of many values (the latency of each operation) is expanded to the statistics
-``.mean .p50 .p95 .p99 .max .count``, some also to ``.p999``, the 99.9th percentile. A metric with nothing to measure in
-a run is absent from it, not zero.
+``.mean .p50 .p95 .p99 .max .count``, some also to ``.p999``, the 99.9th percentile. A metric with nothing to measure in a
+run is absent from it, not zero.
 
-A repair, a job or a read may still be open when the run ends. A metric of durations counts it with the time that it has
-lasted (:class:`Durations`), and values that it could raise are lower bounds (:class:`AtLeast`). There are two kinds of
-open durations:
+A repair, a job or a read may still be open when the run ends. A metric of durations counts its elapsed time
+(:class:`Durations`), and values that it could raise are lower bounds (:class:`AtLeast`). There are two kinds of open
+durations:
 
-- A repair, a drain, or an operation of a load that has begun all of its own is expected to end. It may take any time yet:
-  a value that it could raise is a lower bound.
-- A load that goes on always has some operations open when a run ends. They are censored as in the Kaplan-Meier estimate
-  (JASA 53, 1958): each counts for as long as it lasted, and then as those that lasted longer.
+- A repair, a drain, or an operation of a load that has started all its operations is expected to end. It may still take
+  any time: a value that it could raise is a lower bound.
+- A continuous load always has some operations open when a run ends. They are censored as in the Kaplan-Meier estimate
+  (JASA 53, 1958): each counts for its elapsed time, and then like those that lasted longer.
 """
 
 from __future__ import annotations
@@ -37,8 +37,8 @@ _MIN_BACKLOG, _BACKLOG_RATIO = 20, 0.1
 class AtLeast(float):
     """A lower bound: something that it measures had not ended when the run did.
 
-    ``most`` is the upper bound; infinity when it is not known. Operations of a load that goes on are assumed to end soon:
-    a value that only they could raise has itself as ``most``.
+    ``most`` is the upper bound; infinity when it is not known. Operations of a continuous load are assumed to end soon: a
+    value that only they could raise has itself as ``most``.
     """
 
     __slots__ = ("most",)
@@ -69,7 +69,7 @@ def _none() -> Floats:
 class Durations:
     """Durations in seconds: ``ended`` in full, the others up to the end of the run.
 
-    ``open`` are expected to end; ``recurring`` belong to loads that went on.
+    ``open`` are expected to end; ``recurring`` belong to loads that were still running.
     """
 
     ended: Floats
@@ -79,10 +79,10 @@ class Durations:
     counts: tuple[int, int] | None = None
 
     def repeated(self, times: Column) -> Durations:
-        """The same with each ended duration so many times.
+        """A copy with each ended duration repeated as given by ``times``.
 
-        Of more than a few million, only every n-th in the order of length is kept, from the longest down. That moves a
-        quantile by less than a millionth of all durations.
+        Above a few million, only every n-th in the order of length is kept, from the longest down. That moves a quantile
+        by less than a millionth of all durations.
         """
         total = int(times.sum())
         if total <= _MOST_DURATIONS:
@@ -127,7 +127,7 @@ class Durations:
 
     @property
     def has_backlog(self) -> bool:
-        """Whether so many of ``recurring`` are open that the load is not being served as fast as it arrives."""
+        """Whether the number of open ``recurring`` operations shows that the load arrives faster than it is served."""
         return len(self.recurring) > max(_MIN_BACKLOG, _BACKLOG_RATIO * len(self))
 
     def _censored(self, value: float) -> AtLeast:
@@ -160,7 +160,7 @@ def _quantile(values: Floats, censored: Floats, share: float) -> tuple[float, bo
         return float(np.quantile(values, share)), True
     found, weights, known = _weighted(values, censored)
     kept = weights > 0
-    # Each value stands for its weight; the first lies at 0, the last at 1, as in numpy's linear interpolation.
+    # Each value spans its weight; the first lies at 0, the last at 1, as in numpy's linear interpolation.
     sums = np.cumsum(weights[kept])
     places = (sums - weights[kept]) / np.maximum(sums[-1] - weights[kept], np.finfo(np.float64).tiny)
     last = int(np.count_nonzero(kept[:known])) - 1
@@ -172,9 +172,9 @@ def _quantile(values: Floats, censored: Floats, share: float) -> tuple[float, bo
 
 
 def _weighted(values: Floats, censored: Floats) -> tuple[Floats, Floats, int]:
-    """All values in order, the weight of each by Kaplan and Meier, and how many there are up to the last that ended.
+    """The sorted values, their Kaplan-Meier weights, and their number up to the last uncensored one.
 
-    A censored value gives its weight to all that are longer. Those after the last that ended keep theirs.
+    A censored value passes its weight to all longer ones. Those after the last uncensored value keep theirs.
     """
     order = np.argsort(np.concatenate([values, censored]), kind="stable")
     found = np.concatenate([values, censored])[order]
@@ -203,7 +203,7 @@ def rows(columns: Mapping[str, Column], /, **values: object) -> dict[str, Column
 
 
 def ratio(part: float, whole: float) -> float | None:
-    """A part over the whole; None where there is no whole."""
+    """``part`` divided by ``whole``; None if ``whole`` is 0."""
     return part / whole if whole else None
 
 
@@ -225,7 +225,7 @@ class Tables:
         self._seen: dict[str, Mapping[str, Column]] = {}
         self.duration_s = duration_s
         self.warmup_s = warmup_s
-        #: The kind of faults that is asked about; empty for all.
+        #: The fault kind that metrics are restricted to; empty for all.
         self.fault_kind = fault_kind
 
     def columns(self, kind: str) -> Mapping[str, Column]:
@@ -235,7 +235,7 @@ class Tables:
         return self._seen[kind]
 
     def column(self, kind: str, name: str) -> Column:
-        """One column; an empty one when the kind never happened. Raises KeyError for a column that it lacks."""
+        """One column; an empty one when the kind never happened. Raises KeyError for an unknown column."""
         columns = self.columns(kind)
         return columns[name] if columns else np.zeros(0)
 
@@ -259,7 +259,7 @@ class Tables:
         return Tables(read, duration_s=self.duration_s, warmup_s=self.warmup_s)
 
     def about_faults(self, kind: str) -> Tables:
-        """The same facts, for metrics that are asked about one kind of faults."""
+        """The same facts, for metrics restricted to one fault kind."""
         return Tables(self.columns, duration_s=self.duration_s, warmup_s=self.warmup_s, fault_kind=kind)
 
     def total(self, kind: str, column: str, /, **values: object) -> float:
@@ -294,7 +294,7 @@ class Tables:
         return rows({name: column[keep] for name, column in columns.items()}, **values)
 
     def per_s(self, amount: float) -> float:
-        """An amount over the time after the warm-up."""
+        """An amount per second of the time after the warm-up."""
         return amount / max(1e-9, self.duration_s - self.warmup_s)
 
     def bounded(self, amount: float, ends_as: str, *what: str) -> float:
@@ -316,7 +316,7 @@ class Tables:
         if ended is None and not chosen.any():
             return None
         loads = unfinished["load"].astype(str)
-        # Where none has ended, those of a load that goes on may never end either.
+        # If no operation has ended, those of a continuous load may never end either.
         goes_on = (loads != "") & ~np.isin(loads, complete.astype(str)) & (len(known) > 0)
         lasted = self.duration_s - unfinished["start_s"]
         parts = [np.repeat(lasted[part], unfinished["count"][part]) for part in (chosen & ~goes_on, chosen & goes_on)]
@@ -346,10 +346,10 @@ def largest(column: str, *kinds: str) -> Callable[[Tables], float | None]:
 def lasted(
     kind: str, since: str = "start_s", /, *what: str, settled: bool = False, **values: object
 ) -> Callable[[Tables], Durations | None]:
-    """Durations: ``time_s`` less the column ``since`` of each fact of a kind, and what had not ended as such a fact.
+    """Durations: ``time_s`` minus the column ``since`` of each fact of a kind, plus unfinished operations.
 
-    ``what``: of the latter only these operations. ``settled``: without the facts of the warm-up. ``values``: only the
-    facts whose columns have these values.
+    ``what``: only these unfinished operations. ``settled``: without the facts of the warm-up. ``values``: only the facts
+    whose columns have these values.
     """
 
     def measured(tables: Tables) -> Durations | None:
@@ -360,10 +360,10 @@ def lasted(
 
 
 def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Durations | None:
-    """Seconds of each fail-over: from a leader's end until one of a later epoch serves, or until the end of the run.
+    """Seconds of each failover: from a leader's end until one of a later epoch serves, or the run ends.
 
     ``stopped`` and ``ready`` are kinds of facts with an ``epoch``. A leader that stops before it serves does not end the
-    fail-over. ``service``: the name under which the leader is elected through Nuwa. With it the failover of a leader that
+    failover. ``service``: the name under which the leader is elected through Nuwa. With it the failover of a leader that
     was paused or cut off counts from that fault, not from when the leader noticed. None where no leader ever served or
     stopped.
     """
@@ -389,18 +389,18 @@ def failovers(stopped: str, ready: str, tables: Tables, service: str = "") -> Du
 
 
 def without_kind(name: str) -> str:
-    """The name of a metric, or of one of its values, without the kind of machines or faults for which it is."""
+    """The name of a metric, or of one of its values, without its machine kind or fault kind in brackets."""
     return re.sub(r"\[.*\]", "", name)
 
 
 def kind_of(name: str) -> str:
-    """The kind of machines or faults for which a metric is; empty for all."""
+    """The machine kind or fault kind that a metric is restricted to; empty for all."""
     return name.partition("[")[2].partition("]")[0]
 
 
 @dataclass(frozen=True, slots=True)
 class Kinds:
-    """The kinds for each of which a metric can be computed by itself, beside its value for all."""
+    """The kinds by which a metric can be broken down, in addition to its overall value."""
 
     #: Kinds of what: ``machine`` or ``fault``.
     what: str
@@ -445,7 +445,7 @@ class Metric:
     statistics: bool = False
     #: Whether the 99.9th percentile is among the statistics.
     tail: bool = False
-    #: What it can also be computed for: ``hardware.disk_use_ratio[new]`` is that of the machines of the kind ``new``.
+    #: Its breakdown by kind: ``hardware.disk_use_ratio[new]`` covers the machines of the kind ``new``.
     kinds: Kinds | None = None
     #: The optional keys of a subsystem's section without which there is nothing to measure: ``pangu.survey``.
     needs: tuple[str, ...] = ()
@@ -492,7 +492,7 @@ def measure(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]:
 
 
 def measure_kinds(metrics: Iterable[Metric], tables: Tables) -> dict[str, float]:
-    """The values for single kinds of machines and faults, kind by kind, of the metrics that have such."""
+    """The values per machine kind and fault kind, of the metrics that have such a breakdown."""
     by_kinds: dict[Kinds, list[Metric]] = {}
     for metric in metrics:
         if metric.kinds is not None:

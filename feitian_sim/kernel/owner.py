@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from feitian_sim.kernel.simulation import Simulation
 
 ProcessGenerator = Generator[Any, Any, Any]
-#: An owner's list of processes may have so many that have ended, and as many as have not.
+#: An owner's process list is pruned when it exceeds twice its live processes plus this number.
 _ENDED_PROCESSES = 16
 
 
@@ -49,7 +49,7 @@ class Owner:
         self._sim = sim
         self.name = name
         self.alive = True
-        # Those that have ended are removed when there are more than this.
+        # Ended processes are pruned when the list reaches its maximum length.
         self._processes: list[simpy.Process] = []
         self._most_processes = _ENDED_PROCESSES
         self._claims: list[Event] = []
@@ -67,8 +67,10 @@ class Owner:
         return f"<Owner {self.name} {'alive' if self.alive else 'dead'}>"
 
     def part(self, name: str) -> Owner:
-        """A part of this process with activity of its own. It is paused, resumed and killed with the process, and may be
-        killed before. A part that is paused by itself stays so when the process resumes."""
+        """A child owner with its own activity, which is paused, resumed and killed with this process.
+
+        It may be killed earlier. A part that was paused separately stays paused when the process resumes.
+        """
         part = Owner(self._sim, name)
         part.whole = self.whole or self
         if self.alive:
@@ -87,7 +89,7 @@ class Owner:
         self.forget_death(part.kill)
 
     def hand_over(self, part: Owner, to: Owner) -> None:
-        """Make a part of this process a part of another one, with all its activity. It is paused or not as before."""
+        """Move a part of this process to another process, with all its activity. Its pause state is unchanged."""
         self._forget(part)
         part.whole = to.whole or to
         if to.alive:

@@ -1,9 +1,9 @@
 """Portable math: sum, logarithm, exponential, power and normal quantile with the same bits on every machine.
 
-``math`` and numpy call the C library or vector code, whose last bits differ between processors and versions. Here
-everything is argument reduction (``frexp``/``ldexp``, exact) and a fixed series of ``+ - * /``, which IEEE 754 rounds
-alike everywhere. Scalar and array versions do the same operations in the same order, so both give the same bits. The
-error is within 2 ulp for log and exp (tests compare with mpmath).
+``math`` and numpy call the C library or vector code, whose last bits differ between CPUs and versions. Here everything is
+argument reduction (``frexp``/``ldexp``, exact) and a fixed series of ``+ - * /``, which IEEE 754 rounds alike everywhere.
+Scalar and array versions do the same operations in the same order, so both give the same bits. The error is within 2 ulp
+for log and exp (tests compare with mpmath).
 
 Sources: normal quantile, Wichura, Algorithm AS 241 (PPND16), Applied Statistics 37 (1988); normal tail, Hart's algorithm
 5666 and a continued fraction, as in West, "Better approximations to cumulative normal functions", Wilmott (2005).
@@ -126,7 +126,7 @@ def normal_tail_logs(values: FloatArray) -> FloatArray:
         fraction = np.maximum(size, _NEAR) + term / fraction
     scaled = np.where(size < _NEAR, _rational(near, _G, _H), 1.0 / (fraction * _SQRT_TWO_PI))
     upper = logs(scaled) - size * size / 2
-    # Below the mean it is the rest.
+    # Below the mean, take the complement.
     return np.where(values >= 0, upper, logs(1.0 - exps(upper)))
 
 

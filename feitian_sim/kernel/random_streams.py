@@ -1,9 +1,9 @@
 """Random streams: random numbers keyed by identity, not by order (DESIGN rule 2).
 
 The n-th draw of a stream depends on the seed, the run, the stream's name, its entity, its purpose and n, and on nothing
-else. A new component, another policy or a re-ordered message changes no draws of other streams. The key is a BLAKE2b
-hash of the identity. The draws are numpy's counter-based Philox4x64 (Salmon et al., SC'11), whose integer output is the
-same for every numpy version; any draw can also be asked for by number.
+else. A new component, another policy or a re-ordered message changes no draws of other streams. The key is a BLAKE2b hash
+of the identity. The draws are numpy's counter-based Philox4x64 (Salmon et al., SC'11), whose integer output is the same
+for every numpy version; any draw can also be accessed by index.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _SPACING = 1.1102230246251565e-16
 #: Draws in a stream's first block; each block is four times the one before, up to the largest.
 _FIRST_LENGTH = 4
 _LARGEST_BLOCK = 1024
-#: Up to so many numbers are turned into draws one by one, which is cheaper than an array.
+#: Up to this many numbers are converted to draws one by one, which is cheaper than an array.
 _FEW = 16
 _WORD = (1 << 64) - 1
 #: The one generator, shared by all streams: creating one costs ten times as much as setting its state, which is done
@@ -80,7 +80,7 @@ class Stream:
         self._left = array("d")
         self._made = 0
         self._length = first_block
-        # The block of four draws around the one last asked for by number: its neighbours are often asked for next.
+        # Cached block of four draws around the last one accessed by index: its neighbours are often needed next.
         self._around_number = -1
         self._around: Sequence[float] = ()
 

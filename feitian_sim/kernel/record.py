@@ -1,8 +1,8 @@
-"""Records: frozen and slotted data classes that are cheap to create, for facts and messages, of which there are many.
+"""Records: frozen and slotted data classes that are cheap to create, for the many facts and messages.
 
 Python's own frozen data classes set each field through ``object.__setattr__``, which costs several times a plain
-assignment. Here the fields are assigned to an object of a mutable twin class of the same layout, whose class is then
-changed to the frozen one.
+assignment. Here the fields are assigned to an object of a mutable class of the same layout, whose class is then changed
+to the frozen one.
 
 Python also compiles six methods for each data class, which took a quarter of the time of all imports. Here one is
 compiled, when the first record of its class is made.

@@ -38,7 +38,7 @@ R = TypeVar("R")
 LATE = 2
 #: Events between two checks of the queue's bucket widths.
 _BATCH = 512
-#: After so many events of one instant, time is said to stand still.
+#: After this many events at one instant, simulated time counts as stuck.
 _MANY_AT_AN_INSTANT = 200_000
 
 
@@ -93,13 +93,13 @@ class Simulation(simpy.Environment):
         #: Functions that emit sampled, non-canonical facts; the runner calls them every ``sample_every``, at the end
         #: of the warm-up and at the end of the run.
         self.probes: list[Callable[[], None]] = []
-        #: Operations that have begun and not ended.
+        #: Operations that have started and not ended.
         self.unfinished = UnfinishedWork()
         #: Functions that are called once, when the run is over.
         self.final_probes: list[Callable[[], None]] = []
         #: Why the run ended before its time; empty if it did not (:meth:`end`).
         self.ended_because = ""
-        #: After so many events of one instant the run ends with a ScenarioError.
+        #: After this many events at one instant the run ends with a ScenarioError.
         self.max_events_per_instant: float = math.inf
         #: Events processed so far.
         self.event_count = 0
@@ -177,7 +177,7 @@ class Simulation(simpy.Environment):
             if delay_ns < 0:
                 raise _negative(delay_ns)
             if self._gagged:
-                # A timer that will never fire must not look active.
+                # A timer that will never fire must not appear active.
                 timer.cancel()
             else:
                 events.push((key, timer, None))
@@ -350,7 +350,7 @@ class Simulation(simpy.Environment):
                 most -= taken - skipped
 
     def _time_stands_still(self, events: int, callback: Any, args: tuple[Any, ...] | None) -> None:
-        """Report that so many events have run at this instant. Raises ScenarioError beyond the limit."""
+        """Report the number of events run at this instant. Raises ScenarioError beyond the limit."""
         self.trace(TimeStoodStill, events)
         if events >= self.max_events_per_instant:
             # A timer or an event that has run no longer has its callbacks.
@@ -371,7 +371,7 @@ class Simulation(simpy.Environment):
             self.run(until=time_ns)
 
     def end(self, reason: str) -> None:
-        """End the run with the events of this instant, for a reason that the user is told."""
+        """End the run after the events of this instant; ``reason`` is shown to the user."""
         self.ended_because = reason
         end = Event(self)
         end._ok, end._value = True, None
@@ -390,7 +390,7 @@ class Simulation(simpy.Environment):
         return stream
 
     def private_stream(self, name: str, entity: str, purpose: str, first_block: int) -> Stream:
-        """As :meth:`stream`, but a new object that the simulation does not keep: for a caller that asks only once."""
+        """As :meth:`stream`, but a new object that the simulation does not cache: for a single use."""
         return Stream(stream_key(self.seed, self.run_number, name, entity, purpose), first_block)
 
     def random_bytes(self, name: str, entity: str = "", purpose: str = "") -> bytes:
@@ -406,34 +406,33 @@ class Simulation(simpy.Environment):
         self.facts.emit_at(self.now, item)
 
     def trace(self, fact_class: Callable[_Fields, Fact], *args: _Fields.args, **fields: _Fields.kwargs) -> None:
-        """Publish a fact of this class, which is built only if it has a subscriber. In hot paths ask ``facts.wants``."""
+        """Publish a fact of this class, built only if it has a subscriber. In hot paths check ``facts.wants``."""
         if self.facts.wants(fact_class):  # type: ignore[arg-type]
             self.emit(fact_class(*args, **fields))
 
     # --- causes: these do nothing in a run that does not record them (:mod:`.causes`) ----------------
 
     def continuation(self, callback: C) -> C:
-        """The callback, which follows from now, whichever event will call it."""
+        """Wrap the callback so that its cause is the current step, whichever event calls it."""
         return callback
 
     def queued(self, callback: C) -> C:
-        """The callback, which waits from now on for other work to end."""
+        """Wrap the callback to record that it is queued behind other work from now on."""
         return callback
 
     def on_behalf(self, state: str | int, callback: Callable[..., R], *args: Any) -> R:
-        """Call back now, for work that went into a queue when ``state`` began."""
+        """Call back now, on behalf of work that was enqueued when ``state`` started."""
         return callback(*args)
 
     def begins(self, state: str | int, words: str = "") -> None:
-        """A state begins of which others will say that something failed because of it, or needed it. ``words``: what a
-        reader is told of it."""
+        """Record the start of a state that later steps may blame or need. ``words``: its description for users."""
 
     def blame(self, state: str) -> bool:
-        """What happens from now on in this event is due to a state. Returns False where its beginning is not known."""
+        """Attribute the rest of this event to a state. Returns False if the start of the state is unknown."""
         return False
 
     def needs(self, state: str) -> None:
-        """What happens from now on in this event was possible only since that state began."""
+        """Record that the rest of this event was possible only since that state started."""
 
     # --- hashes -----------------------------------------------------------------------------------
 
@@ -472,7 +471,7 @@ def less_collection() -> Iterator[None]:
 
 @contextmanager
 def no_collection() -> Iterator[None]:
-    """Let Python's cyclic garbage collector rest while a platform is built: nothing of it is garbage."""
+    """Disable Python's cyclic garbage collector while a platform is built, which creates no garbage."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:

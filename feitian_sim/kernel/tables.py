@@ -1,7 +1,7 @@
 """Tables of facts: one typed column per field, one Parquet file per kind.
 
 A subscriber of the fact bus. Times become seconds (``start_ns`` -> ``start_s``), because people read tables in seconds.
-Every table begins with ``time_s``, the time at which the fact was published.
+The first column of every table is ``time_s``, the time at which the fact was published.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ class _Table:
     """The facts of one kind: when each was published, and the values of its fields.
 
     ``cells`` has the values of one fact after another. A tuple for each fact would take more memory, and the garbage
-    collector would have to look at it.
+    collector would have to scan it.
     """
 
     __slots__ = ("cells", "names", "times", "values")

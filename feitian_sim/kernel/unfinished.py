@@ -1,7 +1,7 @@
-"""Unfinished operations: begun and not ended, recorded so that the end of a run does not hide them.
+"""Unfinished operations: started and not ended, recorded so that the end of a run does not hide them.
 
 An operation is published as a fact when it ends. One that never ends would therefore be invisible, and a run in which
-nothing works any more would look like one without load. So each operation that has a duration is either entered here
+nothing works any more would resemble one without load. So each operation that has a duration is either registered here
 while it lasts, or its subsystem reports at the end what is still open. Metrics count both as lower bounds.
 """
 
@@ -16,10 +16,10 @@ from feitian_sim.kernel.facts import Fact, fact
 
 @fact("run.unfinished", canonical=False)
 class Unfinished(Fact):
-    """At the end of a run, ``count`` operations that began at ``start_ns`` had not ended.
+    """At the end of a run, ``count`` operations that started at ``start_ns`` had not ended.
 
     ``ends_as`` is the kind of fact that reports the end of such an operation; ``what`` names the operation. ``load`` is
-    the load that asked for it; empty for the platform's own work.
+    the load that requested it; empty for the platform's own work.
     """
 
     ends_as: str
@@ -31,13 +31,13 @@ class Unfinished(Fact):
 
 @fact("run.load_complete", canonical=False)
 class LoadComplete(Fact):
-    """At the end of a run, a load had begun all its operations (by ``limit`` or ``stop``): all should have ended."""
+    """At the end of a run, a load had started all its operations (by ``limit`` or ``stop``): all should end."""
 
     load: str
 
 
 class UnfinishedWork:
-    """The operations of a simulation that have begun and not ended, in the order in which they began."""
+    """The operations of a simulation that are in progress, in the order in which they started."""
 
     __slots__ = ("_numbers", "_open")
 
@@ -46,18 +46,18 @@ class UnfinishedWork:
         self._open: dict[int, tuple[str, str, str, int]] = {}
 
     def begin(self, now_ns: int, ends_as: str, what: str, load: str = "") -> int:
-        """Enter an operation; returns the number with which :meth:`end` removes it."""
+        """Register an operation; returns the number with which :meth:`end` removes it."""
         number = next(self._numbers)
         self._open[number] = (ends_as, what, load, now_ns)
         return number
 
     def end(self, number: int) -> None:
-        """An operation has ended, or the process that carried it out is dead. Ending it twice does no harm."""
+        """Remove an operation that has ended, or whose process is dead. Idempotent."""
         self._open.pop(number, None)
 
     @contextmanager
     def during(self, now_ns: int, ends_as: str, what: str) -> Iterator[None]:
-        """Enter work of the platform for the time of a ``with`` block, which also ends when its process dies."""
+        """Register work of the platform for the duration of a ``with`` block, or until its process dies."""
         number = self.begin(now_ns, ends_as, what)
         try:
             yield

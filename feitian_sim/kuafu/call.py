@@ -1,7 +1,7 @@
-"""Calls: what the caller and the server hold of each, and the envelopes that travel between them.
+"""RPC state at the caller and at the server, and the envelopes that travel between them.
 
-Proxies carry envelopes for processes. A :class:`Request` is answered by a :class:`Response`; a request with number 0 is
-a note, a one-way message without an answer.
+Proxies carry envelopes for processes. A :class:`Request` is answered by a :class:`Response`; a request with number 0 is a
+note, a one-way message without an answer.
 """
 
 from __future__ import annotations
@@ -98,12 +98,12 @@ class PendingCall:
         self.on_error = on_error
         self.since_ns = 0
         self.method: Method = _UNCOUNTED
-        #: Time for the answer; when it is over; and the flow that brings the answer's data, if there is one.
+        #: The timeout, its deadline, and the flow that carries the reply's data, if there is one.
         self.within_ns = 0
         self.until_ns = 0
         self.stream: Flow | None = None
-        # Set by the keepalive: the timer that runs while the peer is out of reach, and whether the peer's machine has
-        # gone down since the call began.
+        # Set by the keepalive: the timer that runs while the peer is unreachable, and whether the peer's machine has gone
+        # down since the call started.
         self.suspicion: Timer | None = None
         self.broken = False
 
@@ -193,7 +193,7 @@ class Request:
 
 
 class Response:
-    """The result of a call on its way back to the caller. ``error`` is None for a reply."""
+    """The result of a call, in transit to the caller. ``error`` is None for a reply."""
 
     __slots__ = ("credit_bytes", "error", "incarnation", "message", "request", "sequence", "size_bytes", "tries")
 
@@ -260,10 +260,10 @@ class IncomingCall:
         self.server.expire(self)
 
     def streams(self, flow: Flow) -> None:
-        """The answer's data is on its way to the caller: from now on the deadline limits the time without data.
+        """Mark the reply's data as streaming to the caller: the deadline becomes an inactivity timeout.
 
-        A socket's time-out also counts from the last byte. A server that shares a disk with many others is slow, not
-        dead, and data that has arrived need not be read again.
+        A socket's timeout also counts from the last byte. A server that shares a disk with many others is slow, not dead,
+        and data that has arrived need not be read again.
         """
         self.request.caller.streamed(self.request.number, flow)
 

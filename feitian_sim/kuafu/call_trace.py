@@ -14,7 +14,7 @@ from feitian_sim.kuafu.facts import CallAnswered, CallArrived, CallEnded, CallMa
 
 
 class CallTracingEndpoint(Endpoint):
-    """An endpoint that tells when calls are made, arrive, are answered and end."""
+    """An endpoint that emits a fact when a call is made, arrives, is answered and ends."""
 
     __slots__ = ()
 

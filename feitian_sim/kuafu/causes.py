@@ -1,9 +1,9 @@
-"""Causes of calls that get no answer, for runs whose causes are recorded (:mod:`feitian_sim.kernel.causes`).
+"""Causes of unanswered calls, for runs whose causes are recorded (:mod:`feitian_sim.kernel.causes`).
 
-A deadline is a timer, but not a cause: the cause is what kept the answer away. The classes of this file behave like
-their base classes and record where each call was sent, arrived and was answered. When a call ends without an answer,
-they blame what is wrong at that moment with the server or the way to it. If nothing is, the server was still at work, and
-:mod:`feitian_sim.kernel.cause_chain` finds out at what. Other runs do not use these classes, and pay nothing.
+A deadline is a timer, but not a cause: the cause is what prevented the reply. The classes of this file behave like their
+base classes and record where each call was sent, arrived and was answered. When a call ends without a reply, they blame
+the current fault of the server or the path to it. If there is none, the server was still busy, and
+:mod:`feitian_sim.kernel.cause_chain` finds out with what. Other runs do not use these classes, and pay nothing.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 class CausalEndpoint(Endpoint):
-    """An endpoint that records the ways of its calls, and why they get no answer."""
+    """An endpoint that records the path of each call, and why it gets no reply."""
 
     __slots__ = ()
 
@@ -77,7 +77,7 @@ class CausalEndpoint(Endpoint):
         self.sim.cause = before
 
     def explain_open_calls(self) -> None:
-        """At the end of the run: calls that have not ended may be what others wait for."""
+        """At the end of the run, record the causes of open calls, on which others may be blocked."""
         before = self.sim.cause
         for pending in self.calls.values():
             if self._blame(pending):
@@ -90,7 +90,7 @@ class CausalEndpoint(Endpoint):
         super().die()
 
     def _blame(self, pending: PendingCall) -> bool:
-        """Let what follows be due to what is wrong now with the server or the way to it. Returns False if nothing is."""
+        """Attribute the next steps to a current fault of the server or the path to it. Returns False if none."""
         sim, address = self.sim, pending.address
         if blame_way(self._kuafu, self.machine, pending.peer):
             return True
@@ -112,7 +112,7 @@ class CausalEndpoint(Endpoint):
 
 
 class CausalConnectionEnd(ConnectionEnd):
-    """A connection end whose repeated messages are due to what lost the first ones."""
+    """A connection end that attributes retransmissions to the fault that lost the original message."""
 
     __slots__ = ()
 
@@ -125,7 +125,7 @@ class CausalConnectionEnd(ConnectionEnd):
 
 
 def blame_way(kuafu: Kuafu, here: Machine, there: Machine) -> bool:
-    """Let what follows be due to a machine that is down or to a fault of the network between the two, if there is one."""
+    """Attribute the next steps to a machine that is down or a network fault between the two, if any."""
     if not there.up:
         return kuafu.sim.blame(f"{there.name} is down")
     obstacle = kuafu.obstacle(here, there) or kuafu.obstacle(there, here)

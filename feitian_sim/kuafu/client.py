@@ -39,7 +39,7 @@ class CallFuture:
 
     @property
     def is_over(self) -> bool:
-        """Whether the result is there, so that :meth:`receive` does not wait."""
+        """Whether the result is available, so that :meth:`receive` does not wait."""
         return self._end is not None
 
     def receive(self) -> CallEvent:

@@ -32,7 +32,7 @@ class RetryConfig(StrictModel):
     )
 
     def pause_ns(self, attempt: int, stream: Stream) -> int:
-        """Random pause after the ``attempt``-th attempt, counted from 1."""
+        """Random backoff after the ``attempt``-th attempt, counted from 1."""
         bound_ns = min(self.first * self.growth ** (attempt - 1), self.longest)
         return int(bound_ns * stream.uniform())
 

@@ -34,7 +34,7 @@ class Connection:
 
     def __init__(self, kuafu: Kuafu, first: Proxy, second: Proxy, nonce: bytes = b"") -> None:
         self.broken = False
-        #: The end that has lost all knowledge of the connection, while the other has not noticed.
+        #: The end that has lost the connection's state while the other has not noticed (half-open connection).
         self.forgotten_by: ConnectionEnd | None = None
         #: Whether both ends know the connection: it is neither broken nor forgotten.
         self.plain = True
@@ -133,7 +133,7 @@ class ConnectionEnd:
     def answer(self, response: Response) -> None:
         """Send the response to a request, now or when there is credit."""
         if response.size_bytes > self._kuafu.bulk_above:
-            # A large answer needs no credit: the caller has asked for it, so it cannot be flooded.
+            # A large answer needs no credit: the caller has requested it, so it cannot be flooded.
             response.credit_bytes = 0
         account = self.response_credits
         if self.ready and not account.waiting and account.take(response.credit_bytes):

@@ -29,7 +29,7 @@ class Credits:
         self.transit = 0
         #: Part of ``used``: at the other end, not answered yet.
         self.held = 0
-        #: Total returned since the beginning.
+        #: Total returned since the start.
         self.returned = 0
         self.waiting: FairQueue | None = None
 

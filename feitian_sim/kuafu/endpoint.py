@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 Handler = Callable[[IncomingCall], object]
 Hearer = Callable[[str, Any], object]
 _NEVER = 1 << 62
-#: In place of a capability that follows from the message.
+#: Sentinel: no cached capability, so it must be derived from the message.
 _UNKNOWN = object()
 
 
@@ -104,7 +104,7 @@ class Endpoint:
         self._replies: ReplyTable | None = None
         #: The account of its process; set where accounts are kept.
         self.account: ProcessAccount
-        #: What its process runs.
+        #: The release that its process runs.
         self.release: Release
         kuafu.guard.hold(self)
 
@@ -132,11 +132,10 @@ class Endpoint:
         """The machine of an address."""
         return self._kuafu.proxy_at(address).machine
 
-    # Since before time 0
+    # State established before time 0
 
     def know(self, address: str) -> None:
-        """Enter the process at ``address`` as known since before time 0: the proxies are connected, and each process has
-        proved its identity to the other."""
+        """Set up the process at ``address`` as known before time 0: connected, and mutually authenticated."""
         end = self.proxy.end_since_before(self._kuafu.proxy_at(address))
         end.proofs[self.incarnation] = None
         other = self._kuafu.process_at(address)
@@ -223,7 +222,7 @@ class Endpoint:
         kuafu = self._kuafu
         need = kuafu.needs.get(kind)
         if need is None:
-            # No process serves this message, so no process will ask for a capability.
+            # No process serves this message, so no process will require a capability.
             return None
         capability = kuafu.guard.present(self.credential, need, message)
         if isinstance(need.resource, str) or self.credential.is_single:
@@ -288,8 +287,10 @@ class Endpoint:
             pending.stream = flow
 
     def elide_heartbeats(self, address: str, more: int) -> None:
-        """``more`` processes send heartbeats from here to ``address`` without an event for each, so that the connection
-        does not fall idle; a negative number ends that."""
+        """Add ``more`` processes whose elided heartbeats to ``address`` keep the connection from going idle.
+
+        A negative number removes them.
+        """
         near, far = self.proxy, self._kuafu.proxy_at(address)
         near.heartbeats[far.index] = left = near.heartbeats.get(far.index, 0) + more
         if not left:
@@ -300,7 +301,7 @@ class Endpoint:
                 self._kuafu.open_connections.look_later(end.connection)
 
     def _look_at(self, time_ns: int) -> None:
-        """Look at the deadlines at this time. Nearly all calls are answered before, and cost no timer of their own."""
+        """Check the deadlines at this time. Nearly all calls are answered earlier and need no timer of their own."""
         if self._timer is not None:
             self._timer.cancel()
         self._looks_ns = time_ns
@@ -343,7 +344,7 @@ class Endpoint:
         self._need(message_class, needs)
 
     def admit_only(self, entry: Need) -> None:
-        """Ask for this permission too, whatever the message. To be called before the port serves anything."""
+        """Also require this permission for every message. Must be called before the port serves anything."""
         assert not self._needs, f"{self.address} serves already"
         self._entry = entry
 

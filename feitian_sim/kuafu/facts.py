@@ -24,7 +24,7 @@ class ConnectionClosed(Fact):
 
 @fact("kuafu.connections", canonical=False)
 class Connections(Fact):
-    """A sample of the open connections: the total, and the number at the machine that has most."""
+    """A sample of the open connections: the total, and the maximum per machine."""
 
     total: int
     most: int
@@ -49,10 +49,10 @@ class MethodTotals(Fact):
 
 @fact("kuafu.release", canonical=False)
 class ReleaseTotals(Fact):
-    """Totals over the whole run of what the processes of a release did wrong. There is one for each release that says so.
+    """Error totals over the whole run of the processes of a release; one fact for each faulty release.
 
     Of ``calls`` they ``failed`` some. They sent ``damaged`` answers. ``unread`` calls and notes of older versions were
-    refused.
+    rejected.
     """
 
     module: str
@@ -127,7 +127,7 @@ class AccountTold(Fact):
 
 @fact("kuafu.request_came", canonical=False, detail=True)
 class RequestCame(Fact):
-    """A served message has arrived at a process, which now asks the guard."""
+    """A served message has arrived at a process, which now checks it with the guard."""
 
     machine: str
     subject: str
@@ -135,11 +135,11 @@ class RequestCame(Fact):
 
 @fact("kuafu.request_judged", canonical=False, detail=True)
 class RequestJudged(Fact):
-    """The guard has been asked ``checks`` times, as often as the message needs.
+    """The guard has checked a message ``checks`` times, once for each permission that it needs.
 
-    ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of what was
-    shown, empty for nothing. ``refused``: the reason, empty if the message was let through. ``clock_ns``: the wall clock
-    of the machine.
+    ``needs``: a line for each permission, with its resource after a space. ``capability``: the text form of the presented
+    capability, empty for none. ``refused``: the reason, empty if the message was allowed. ``clock_ns``: the wall clock of
+    the machine.
     """
 
     machine: str
@@ -172,7 +172,7 @@ class WindowExhausted(Fact):
 
 @fact("kuafu.answered_again", canonical=False, detail=True)
 class AnsweredAgain(Fact):
-    """A repeated request was answered from the reply table, or told that it is unknown whether it ran."""
+    """A repeated request was answered from the reply table, or with the error that its outcome is unknown."""
 
     server: str
     caller: str

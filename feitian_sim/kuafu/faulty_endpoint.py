@@ -1,7 +1,7 @@
-"""Endpoints of processes whose release treats messages badly (:mod:`feitian_sim.hardware.release`).
+"""Endpoints of processes whose release mishandles messages (:mod:`feitian_sim.hardware.release`).
 
-Only such processes have them, so others pay nothing. Whether a call fails is drawn for each server and message class
-alone: heartbeats that are not simulated change nothing for other calls.
+Only such processes have them, so others pay nothing. Whether a call fails is drawn separately for each server and message
+class: heartbeats that are not simulated change nothing for other calls.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from feitian_sim.kuafu.endpoint import Endpoint
 
 @dataclass(slots=True)
 class ReleaseErrors:
-    """Counters of what the processes of a release have done wrong, with the calls that they got."""
+    """Error counters of the processes of a release, with the number of calls that they received."""
 
     calls: int = 0
     failed: int = 0
@@ -59,7 +59,7 @@ class FaultyEndpoint(Endpoint):
             super().answer(call, message, error)
             return
         assert not call.answered, f"{type(call.message).__name__} was answered twice at {self.address}"
-        # For its handler it is answered. It stays among the calls that are reset if the process dies before.
+        # The handler sees the call as answered, but it is still reset if the process dies before the reply is sent.
         call.answered = True
         self.owner.call_later(self.release.answer_ns, self._answer_late, call, message, error)
 

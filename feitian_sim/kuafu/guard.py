@@ -1,6 +1,6 @@
 """The guard: the interface through which Kuafu authenticates callers and authorizes calls.
 
-Kuafu carries credentials and asks the guard; it decides nothing itself. Zhongkui implements the guard
+Kuafu carries credentials and queries the guard; it decides nothing itself. Zhongkui implements the guard
 (``feitian_sim.authority``). This module defines the interface between the two.
 """
 
@@ -14,7 +14,7 @@ from feitian_sim.kernel import Owner
 
 
 class Verdict(NamedTuple):
-    """Result of a check: allowed if ``reason`` is empty. ``cpu_ns``: processor time that the check took."""
+    """Result of a check: allowed if ``reason`` is empty. ``cpu_ns``: CPU time that the check took."""
 
     reason: str
     cpu_ns: int
@@ -40,7 +40,7 @@ class Need:
         return resource if isinstance(resource, str) else resource(message)
 
     def together_with(self, other: Need) -> Need:
-        """This permission and all that it needs besides, and ``other`` too."""
+        """This chain of required permissions, with ``other`` appended."""
         return replace(self, also=other if self.also is None else self.also.together_with(other))
 
 
@@ -54,7 +54,7 @@ class Credential(Protocol):
 
     @property
     def is_single(self) -> bool:
-        """Whether it holds one capability at most, and so shows the same with every message."""
+        """Whether it holds at most one capability, and so presents the same one with every message."""
         ...
 
 
@@ -80,11 +80,11 @@ class Guard(Protocol):
         ...
 
     def know(self, machine: str, credential: Credential) -> None:
-        """A machine has known what this credential holds since before time 0."""
+        """Mark the contents of this credential as known to a machine since before time 0."""
         ...
 
     def login(self, credential: Credential, nonce: bytes) -> tuple[bytes, int]:
-        """At the caller: the proof that the subject holds its key, and the processor time to make it."""
+        """At the caller: the proof that the subject holds its key, and the CPU time to compute it."""
         ...
 
     def authenticate(self, subject: str, nonce: bytes, proof: bytes) -> Verdict:

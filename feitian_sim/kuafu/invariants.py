@@ -1,10 +1,10 @@
 """Invariants of Kuafu: calls, flow control, and the messages and queues below them.
 
-Calls are judged end to end, by numbers that the load gives its requests. These are no part of the protocol: request ids
+Calls are checked end to end, by numbers that the load gives its requests. These are no part of the protocol: request ids
 and reply tables are not trusted.
 
-Credits are counted anew from the messages that left and arrived; an account's own number is only compared. Order is
-promised for requests and answers, also when single messages are lost or delayed. Notes and blocks have no order.
+Credits are recomputed from the messages that left and arrived; an account's own number is only compared. Order is
+guaranteed for requests and answers, also when single messages are lost or delayed. Notes and blocks have no order.
 
 Queues have the bounds that a scenario declares: ``kuafu.window`` (KF3) and ``kuafu.inbox`` (G3). Callers that wait for
 credit, commands that wait at a leader and jobs that wait for a disk or a core have no bound, but a deadline.
@@ -130,7 +130,7 @@ class EndsByItsDeadline(Invariant):
             self.broken(now_ns, f"request {fact.number} of {fact.load} ended twice")
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the calls that never end."""
+        """Check the calls that never ended."""
         for (load, number), until_ns in self._open.items():
             if until_ns < now_ns:
                 self.broken(now_ns, f"request {number} of {load} has not ended; its deadline was {until_ns} ns")
@@ -231,7 +231,7 @@ class NobodyStarves(Invariant):
                 self.broken(now_ns, f"{text} ({fact.account})")
 
     def settled(self, now_ns: int) -> bool:
-        """A message that is stuck shows only at the bound."""
+        """Always False: a stuck message is only detectable at the liveness bound."""
         return False
 
     @on("kuafu.account_told")
@@ -252,7 +252,7 @@ class NobodyStarves(Invariant):
 
 
 class _Waits:
-    """A message that waits, and what other flows have sent since it was the first of its own."""
+    """A waiting message, and what other flows have sent since it reached the head of its flow."""
 
     __slots__ = ("number", "passed", "quantum_bytes", "since_ns", "size_bytes", "sort")
 
@@ -339,11 +339,11 @@ class OneFate(Invariant):
             )
 
     def settled(self, now_ns: int) -> bool:
-        """A message that is stuck shows only at the bound."""
+        """Always False: a stuck message is only detectable at the liveness bound."""
         return False
 
     def at_end(self, now_ns: int) -> None:
-        """No message is under way for longer than the bound within a healthy core."""
+        """Check that no message within a healthy core is in flight for longer than the bound."""
         liveness = self._config.liveness
         if liveness is None:
             return
@@ -359,7 +359,7 @@ class OneFate(Invariant):
 
 
 class QueuesAreBounded(Invariant):
-    """G3: judged by the unanswered requests that a server counts."""
+    """G3: bounded queues, checked on the unanswered requests that a server counts."""
 
     id = "G3"
     name = "kuafu.bounded-queues"

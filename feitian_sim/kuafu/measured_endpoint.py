@@ -1,4 +1,4 @@
-"""Endpoints that book calls and answers in the account of their process.
+"""Endpoints that record calls and answers in the usage account of their process.
 
 They are used where accounts are kept (:mod:`feitian_sim.hardware.accounts`), so other runs pay nothing.
 """
@@ -55,7 +55,7 @@ class MeasuredEndpoint(Endpoint):
     def receive(self, request: Request) -> None:
         """See :class:`Endpoint`."""
         if not hasattr(request, "arrived_ns"):
-            # A process that was paused gets it again when it goes on.
+            # A paused process receives the request again when it resumes.
             request.arrived_ns = self.now_ns
         super().receive(request)
 
@@ -71,6 +71,6 @@ class MeasuredEndpoint(Endpoint):
 
 
 class MeasuredTracedEndpoint(MeasuredEndpoint, TracedEndpoint):
-    """An endpoint that does both."""
+    """An endpoint that is both measured and traced."""
 
     __slots__ = ()

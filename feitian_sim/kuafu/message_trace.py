@@ -12,7 +12,7 @@ from feitian_sim.kuafu.guard import Need
 
 
 class MessageTracingEndpoint(Endpoint):
-    """An endpoint that tells what it serves, what its guard admits and denies, and how its calls end."""
+    """An endpoint that emits facts on what it serves, what its guard admits and denies, and how calls end."""
 
     __slots__ = ()
 

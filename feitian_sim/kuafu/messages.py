@@ -19,11 +19,10 @@ _LENGTH_BYTES = 4
 class Message(Protocol):
     """Any record. Its size is its ``wire_bytes`` attribute, or 256 bytes without one.
 
-    A request with a true ``is_answered_later`` waits at the server until something happens: its time says nothing of how
-    quickly the server answers.
+    A request with a true ``is_answered_later`` is a long poll: its duration says nothing about the server's latency.
 
-    An answer with data of files has ``with_flipped_bits(uniform)``, which gives it as a server sends it that damages the
-    data; ``uniform`` chooses where.
+    An answer with file data has ``with_flipped_bits(uniform)``, which returns a corrupted copy, as a faulty server sends
+    it; ``uniform`` chooses the position.
     """
 
 

@@ -1,4 +1,4 @@
-"""The open connections of a data centre and their number at each machine, kept up as they open, close and fall idle."""
+"""Tracks the open connections of a data centre and their number per machine, as they open, close and idle."""
 
 from __future__ import annotations
 
@@ -11,21 +11,21 @@ from feitian_sim.kuafu.connection import Connection
 class OpenConnections:
     """The connections that are open now. Those that were idle for longer than ``idle_ns`` count as closed.
 
-    An idle connection stays idle, since a proxy opens a new one for its next message. So a connection is looked at only
-    when it may have fallen idle: ``idle_ns`` after its last use that was known at the look before. One that carries
-    heartbeats is not looked at until it does no longer.
+    An idle connection stays idle, since a proxy opens a new one for its next message. So a connection is checked only
+    when it may have become idle: ``idle_ns`` after its last use as of the previous check. A connection is not checked
+    while it carries heartbeats.
     """
 
     def __init__(self, sim: Simulation, idle_ns: int) -> None:
         self._sim = sim
         self._idle_ns = idle_ns
-        # The open connections, each with whether it is among the looks.
+        # The open connections, each with whether an idle check is scheduled.
         self._open: dict[Connection, bool] = {}
         self._at_machine: dict[int, int] = {}
-        # How many machines have so many connections; the largest such number.
+        # Number of machines by connection count; and the maximum connection count.
         self._machines_with: dict[int, int] = {}
         self._most = 0
-        # (when to look at it, number of the look, connection); closed ones may be among them.
+        # Heap of (time of the check, sequence number, connection); it may contain closed connections.
         self._looks: list[tuple[int, int, Connection]] = []
         self._look_count = 0
 
@@ -48,7 +48,7 @@ class OpenConnections:
 
     @property
     def most(self) -> int:
-        """Connections of the machine that has most."""
+        """The maximum number of connections at one machine."""
         self._remove_idle()
         return self._most
 
@@ -65,13 +65,13 @@ class OpenConnections:
                 self.look_later(connection)
 
     def look_later(self, connection: Connection) -> None:
-        """Look at an open connection when it may have fallen idle."""
+        """Schedule a check of an open connection for when it may have become idle."""
         if self._open.get(connection, True) or connection.ends[0].carries_heartbeats:
             return
         self._open[connection] = True
         used_ns = max(end.last_ns for end in connection.ends)
         self._look_count += 1
-        # One that waits for an answer may have been used long ago.
+        # A connection that waits for an answer may have been last used long ago.
         heappush(self._looks, (max(used_ns + self._idle_ns, self._sim.now), self._look_count, connection))
 
     def _count(self, connection: Connection, more: int) -> None:
@@ -81,6 +81,6 @@ class OpenConnections:
             now = self._at_machine[machine] = before + more
             machines_with[before] = machines_with.get(before, 0) - 1
             machines_with[now] = machines_with.get(now, 0) + 1
-            # One by one, so that the machine that had most still has one less.
+            # Counts change by one, so the maximum falls by at most one.
             if now > self._most or (before == self._most and not machines_with[before]):
                 self._most = now

@@ -59,7 +59,7 @@ class Proxy:
         self.endpoints: dict[str, Endpoint] = {}
         #: Its ends of connections, by the index of the proxy at the other end.
         self.ends: dict[int, ConnectionEnd] = {}
-        #: Processes whose heartbeats go to a peer and are elided, by its index: that connection never falls idle.
+        #: Number of processes with elided heartbeats to a peer, by its index: that connection never becomes idle.
         self.heartbeats: dict[int, int] = {}
         # Number of sessions so far, by peer: each has its own challenge.
         self._sessions: dict[int, int] = {}
@@ -75,7 +75,7 @@ class Proxy:
             kuafu.messenger.speed_up_threads(self.machine, self.take_ns, gain_ns)
 
     def boot(self, owner: Owner) -> None:
-        """Begin an incarnation."""
+        """Start an incarnation."""
         self.alive = True
         self.owner = owner
         self._paced()
@@ -135,7 +135,7 @@ class Proxy:
         return self._kuafu.sim.random_bytes("kuafu.nonce", f"{self.name}>{peer.name}", str(number))
 
     def _send_syn(self, end: ConnectionEnd, tries: int) -> None:
-        """Send the first half of the handshake, again and again until it arrives."""
+        """Send the first half of the handshake (SYN), retransmitting until it arrives."""
         if end.connection.broken:
             return
         if tries and self.machine.account is not None:
@@ -144,7 +144,7 @@ class Proxy:
         peer = end.far
         way_ns = kuafu.clean_way_ns(self.machine, end.peer)
         if way_ns and peer.alive:
-            # On a path without faults neither half can be lost: one event stands for both.
+            # On a path without faults neither half can be lost: one event represents both.
             kuafu.wire.call_later(2 * way_ns, self._open_both_ends, end, tries)
         else:
             kuafu.carry(self.machine, end.peer, RESET_BYTES, 0, 0, 0, peer.receive_syn, (end, tries), self._syn_lost)

@@ -85,7 +85,7 @@ class Kuafu:
         self.last_number = 0
         self._incarnations = 0
         self._endpoints: dict[str, Endpoint] = {}
-        #: The endpoints that may have calls in progress, by incarnation: each enters itself with its first.
+        #: The endpoints that may have calls in progress, by incarnation: each registers itself on its first call.
         self.callers: dict[int, Endpoint] = {}
         self._methods: dict[type, Method] = {}
         self._errors: dict[Release, ReleaseErrors] = {}
@@ -169,7 +169,7 @@ class Kuafu:
         return method
 
     def errors_of(self, release: Release) -> ReleaseErrors:
-        """The counters of what a release does wrong."""
+        """The error counters of a release."""
         return self._errors.setdefault(release, ReleaseErrors())
 
     # Authentication
@@ -179,12 +179,12 @@ class Kuafu:
         proof, cpu_ns = self.guard.login(endpoint.credential, end.connection.nonce)
         end.proofs[endpoint.incarnation] = proof
         if cpu_ns:
-            # The message waits for the signature, which costs processor time.
+            # The message waits for the signature, which costs CPU time.
             proxy = end.near
             proxy.free_ns = max(proxy.free_ns, self.sim.now) + cpu_ns
 
     def authenticate(self, end: ConnectionEnd, caller: Endpoint, proof: bytes, machine: Machine) -> str:
-        """At the server: check the caller's proof. Returns the reason for a refusal, or an empty text."""
+        """At the server: check the caller's proof. Returns the reason for a rejection, or an empty string."""
         subject = caller.credential.subject
         verdict = self.guard.authenticate(subject, end.connection.nonce, proof)
         if not verdict.reason:
@@ -258,7 +258,7 @@ class Kuafu:
             self._fail_calls(end.near, end.far, why)
 
     def give_up(self, end: ConnectionEnd) -> None:
-        """Reset a connection of which one end has had no answer for so long that it considers the other gone."""
+        """Reset a connection after one end has timed out waiting for the other."""
         self.close(end.connection, "unreachable")
         self._fail_calls(end.near, end.far, "reset")
         probe_ns = self.sim.now + self.config.keepalive
@@ -267,7 +267,7 @@ class Kuafu:
             self.wire.call_later(self.config.keepalive, self._fail_calls, end.far, end.near, "reset", self.sim.now)
 
     def cut(self, end: ConnectionEnd) -> None:
-        """The proxy at this end has died: its processes know at once, the others when the operating system tells them."""
+        """Handle the death of this end's proxy: local calls fail at once, remote ones when the TCP reset arrives."""
         self.close(end.connection, "reset")
         if not end.machine.up:
             return

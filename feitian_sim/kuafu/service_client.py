@@ -1,13 +1,13 @@
-"""Calls to services (K1, K5): by name or address, balanced over the servers, and repeated where that is allowed.
+"""Calls to services (K1, K5): by name or address, with load balancing, and retries where they are allowed.
 
-A :class:`NameResolver` supplies the servers of each service and every change. Known servers are used at once; a call
-made before they are known waits. Each call keeps one deadline through all its attempts.
+A :class:`NameResolver` supplies the servers of each service and every change. Known servers are used at once; a call made
+before they are known waits. Each call keeps one deadline through all its attempts.
 
-Retries: a call that certainly did not run (``refused``, ``unavailable``) may always be sent again. A call of which that
-is unknown (``reset``) may be sent again if running it twice does no harm: such a call goes to another server. Any other
-call goes to the same server again under the same request id, and the server's reply table (:mod:`.reply_table`) ensures
-that it runs at most once. Pauses grow exponentially. Each is drawn between zero and its bound, so that clients that
-failed together do not return together (gRPC proposal A6; Brooker, "Exponential backoff and jitter", AWS 2015).
+Retries: a call that certainly did not run (``refused``, ``unavailable``) may always be retried. A call whose outcome is
+unknown (``reset``) is retried on another server if it is idempotent. Any other call goes to the same server again under
+the same request id, and the server's reply table (:mod:`.reply_table`) ensures that it runs at most once. Backoff is
+exponential. Each delay is drawn between zero and its bound (jitter), so that clients that failed together do not retry
+together (gRPC proposal A6; Brooker, "Exponential backoff and jitter", AWS 2015).
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Trace facts about connections and endpoints, for checkers.
 
 The traced classes behave like their base classes and also emit facts. A run uses them only if these facts had a
-subscriber when it began, so other runs pay nothing.
+subscriber when it started, so other runs pay nothing.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class TracedConnectionEnd(ConnectionEnd):
 
     def __init__(self, kuafu: Kuafu, connection: Connection, near: Proxy, far: Proxy) -> None:
         super().__init__(kuafu, connection, near, far)
-        # Envelopes in transit that left outside the stream, as those do that are sent before faults are installed.
+        # Envelopes in transit that left outside the ordered stream, such as those sent before faults are installed.
         self._unordered: set[Envelope] = set()
 
     def ask(self, request: Request) -> None:

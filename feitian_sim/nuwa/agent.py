@@ -1,7 +1,7 @@
-"""The Nuwa agent of a machine: a daemon that holds the machine's session and resolves service names for its processes.
+"""The Nuwa agent of a machine: a daemon that holds the machine's session and resolves service names.
 
-It resolves ``nuwa://`` names. Its session ends with it, or when Nuwa has not heard from it for too long. It then opens
-another session and reports the changes since to the processes that follow a service.
+It resolves ``nuwa://`` names for the machine's processes. Its session ends with it, or when Nuwa's session timeout
+expires. It then opens another session and reports missed changes to the processes that follow a service.
 """
 
 from __future__ import annotations

@@ -43,7 +43,7 @@ from feitian_sim.nuwa.watches import Watch, WatchProgress, What
 Done = Callable[[Answer], object]
 Notice = Callable[[Fired], object]
 
-#: Pings in a session's time.
+#: Pings per session timeout.
 _PINGS = 3
 
 
@@ -65,8 +65,8 @@ class PendingOperation:
 class NuwaClient:
     """One session with its operations and watches.
 
-    ``configured()``: the servers in its machine's configuration. It learns of others from its server, and reads the
-    configuration again when it has tried all that it knows. ``first``: place of the server that is tried first.
+    ``configured()``: the servers in its machine's configuration. It learns of others from its server, and rereads the
+    configuration when it has tried all known servers. ``first``: index of the server that is tried first.
     """
 
     def __init__(
@@ -95,7 +95,7 @@ class NuwaClient:
         self._config = config
         self._elision = elision
         self.name = name
-        #: Silence after which the session is over.
+        #: The session timeout.
         self.timeout_ns = timeout_ns or config.session
         self.ping_ns = self.timeout_ns // _PINGS
         #: Number of the server to which it is connected or tries to connect.
@@ -111,7 +111,7 @@ class NuwaClient:
         self._ping_due_ns = 0
         self._expiry_timer: Timer | None = None
         self._on_open: list[Callable[[], object]] = []
-        #: Callbacks: the session is over, has become doubtful, or is confirmed again.
+        #: Callbacks: the session is over, is suspended, or is connected again.
         self.on_over: list[Callable[[], object]] = []
         self.on_suspended: list[Callable[[], object]] = []
         self.on_connected: list[Callable[[], object]] = []
@@ -200,7 +200,7 @@ class NuwaClient:
 
     @property
     def lease_until_ns(self) -> int:
-        """Time until which the session certainly lives, by this machine's clock; in the past when that is doubtful."""
+        """Time until which the session is certainly valid, by this machine's clock; in the past if in doubt."""
         if self.is_over or not self.session:
             return self._clock.monotonic_ns
         contact_ns = self._contact_ns
@@ -269,7 +269,7 @@ class NuwaClient:
         self._expiry_timer = self._clock.timer(self._owner, self._contact_ns + self.timeout_ns, self._check_expiry)
 
     def _clock_changed(self) -> None:
-        """The machine's clock was changed: set the timers anew."""
+        """The machine's clock was changed: reschedule the timers."""
         if self._ping is not None and not self.is_over and not self._elision.is_elided(self):
             self._ping.cancel()
             if self.is_connected:
@@ -322,14 +322,14 @@ class NuwaClient:
         """The number of the server to try after the present one."""
         last = self.servers[-1][0]
         if self.server >= last:
-            # All that it knows may have been replaced while it was out of touch.
+            # All known servers may have been replaced while the client was disconnected.
             newer = tuple([server for server in self._configured() if server[0] > last])
             self.servers += newer
             self._addresses.update(newer)
         return next((number for number, _ in self.servers if number > self.server), self.servers[0][0])
 
     def _learn_servers(self, reply: Reply) -> None:
-        """Note the cell's servers. One that has left says so itself, and the client connects to the next."""
+        """Update the server list. A removed server reports that itself, and the client connects to the next."""
         if reply.servers:
             self.servers = reply.servers
             self._addresses = {self.server: self._addresses[self.server], **dict(reply.servers)}

@@ -12,7 +12,7 @@ from feitian_sim.replog import ReplogConfig
 
 
 class MemberOrder(StrictModel):
-    """An operator's order to change the servers of Nuwa while it serves."""
+    """An operator's command to change the membership of Nuwa while it serves."""
 
     kind: Literal["add", "remove", "replace"] = Field(
         description="Whether a server joins, leaves, or leaves after another has joined."
@@ -111,6 +111,6 @@ class NuwaConfig(StrictModel):
         return bool(self.orders) or self.replace_lost_every is not None
 
     def fewest(self, servers: int) -> int:
-        """The smallest number of servers that the orders leave at any time, of so many at the beginning."""
+        """The minimum number of servers at any time under the configured changes, starting with ``servers``."""
         orders = sorted(self.orders, key=lambda order: order.at)
         return min(accumulate((bool(order.joining) - bool(order.leaving) for order in orders), initial=servers))

@@ -33,15 +33,15 @@ class NamedService(Protocol):
     session_ns: int
 
     def candidates(self) -> Sequence[str]:
-        """The machines of its living processes."""
+        """The machines of its live processes."""
         ...
 
     def absent(self) -> Sequence[str]:
-        """The machines of its living processes that take no part in its election."""
+        """The machines of its live processes that take no part in its election."""
         ...
 
     def addresses(self) -> Sequence[str]:
-        """The addresses to which its name should lead."""
+        """The addresses to which its name should resolve."""
         ...
 
 

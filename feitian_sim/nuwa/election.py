@@ -1,10 +1,9 @@
-"""Leader election: at most one of several candidates leads, and a fencing token tells an old leader from a new one (N6).
+"""Leader election: at most one of several candidates leads, and a fencing token identifies stale leaders (N6).
 
-Each candidate creates an ephemeral file with the next number in the election's directory. The lowest number leads.
-Every other candidate watches only the file just before its own, so that a death wakes one candidate and not all (Hunt
-et al., ATC 2010, sec. 2.4). The fencing token is the slot in which the file was created, with the file's number: it is
-larger than that of every leader before. A leader whose session is no longer certain is deposed before another can be
-elected.
+Each candidate creates an ephemeral file with the next number in the election's directory. The lowest number leads. Every
+other candidate watches only the file just before its own, so that a death wakes one candidate and not all (Hunt et al.,
+ATC 2010, sec. 2.4). The fencing token is the slot in which the file was created, with the file's number: it is larger
+than that of every leader before. A leader whose session is no longer certain is deposed before another can be elected.
 """
 
 from __future__ import annotations
@@ -142,7 +141,7 @@ class Candidate:
         self._sim.emit(Elected(self._directory, self._client.name, self.token))
         self._on_elected(self.token)
 
-    # Doubtful sessions
+    # Suspended sessions
 
     def _suspended(self) -> None:
         if self.holds:

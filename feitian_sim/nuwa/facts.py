@@ -15,7 +15,7 @@ class SessionOpened(Fact):
 
 @fact("nuwa.session_lost")
 class SessionLost(Fact):
-    """A client was told, or has concluded, that its session is over."""
+    """A client was notified, or has concluded, that its session is over."""
 
     owner: str
     session: int
@@ -24,7 +24,7 @@ class SessionLost(Fact):
 
 @fact("nuwa.session_expired", due_to="session {item.session}")
 class SessionExpired(Fact):
-    """The leader has declared a session expired, ``silent_ns`` after it last heard from the client."""
+    """The leader has declared a session expired, ``silent_ns`` after the client's last heartbeat."""
 
     session: int
     silent_ns: int
@@ -32,7 +32,7 @@ class SessionExpired(Fact):
 
 @fact("nuwa.server_replaced")
 class ServerReplaced(Fact):
-    """The server at the address ``leaving`` was replaced by the one at ``joining``, as ordered at ``start_ns``.
+    """The server at the address ``leaving`` was replaced by the one at ``joining``, as requested at ``start_ns``.
 
     One of the two is empty where a server was only added or removed.
     """
@@ -44,7 +44,7 @@ class ServerReplaced(Fact):
 
 @fact("nuwa.change_begun", canonical=False, detail=True)
 class ChangeBegun(Fact):
-    """The operator begins a change of members: the machines whose servers leave and join, empty for none."""
+    """The operator starts a membership change: the machines whose servers leave and join, empty for none."""
 
     leaving: str
     joining: str
@@ -105,7 +105,7 @@ class OfficeVacant(Fact):
 
 @fact("nuwa.command_sent", canonical=False, detail=True)
 class CommandSent(Fact):
-    """A client asks for a change; the fields are those of :class:`CommandApplied`."""
+    """A client requests a change; the fields are those of :class:`CommandApplied`."""
 
     session: int
     sequence: int
@@ -186,7 +186,7 @@ class NodeFounded(Fact):
 
 @fact("nuwa.session_founded", canonical=False, detail=True)
 class SessionFounded(Fact):
-    """A session's time-out. The session was opened just now or before time 0."""
+    """A session's timeout. The session was opened just now or before time 0."""
 
     session: int
     timeout_ns: int
@@ -194,7 +194,7 @@ class SessionFounded(Fact):
 
 @fact("nuwa.contact", canonical=False, detail=True)
 class ContactMade(Fact):
-    """A client has learned from its server, which had asked the leader, that its session was alive after ``sent_ns``."""
+    """The leader has confirmed to a client, through its server, that its session was alive after ``sent_ns``."""
 
     session: int
     sent_ns: int

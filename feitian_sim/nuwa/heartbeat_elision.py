@@ -1,10 +1,9 @@
 """Heartbeat elision: pings of idle clients that take no events (DESIGN rule 5).
 
-A healthy client pings its server three times within the session's time, and the server informs the leader. While
-client, server and leader live and the paths between them have no fault, no ping can be missed, and each would change
-only the time at which the leader last heard from the client. These pings are not simulated, and the leader treats the
-session as alive. As soon as anything changes, the last elided ping is counted at its time, and pings are sent again
-until one is answered.
+A healthy client pings its server three times per session timeout, and the server informs the leader. While client, server
+and leader are alive and the paths between them have no fault, no ping can be missed, and each would change only the
+leader's record of the client's last heartbeat. These pings are not simulated, and the leader treats the session as alive.
+As soon as anything changes, the last elided ping is counted at its time, and pings are sent again until one is answered.
 
 What this ignores: the load of the pings, and their latency of a fraction of a millisecond, by which times of expiry may
 differ.
@@ -85,12 +84,12 @@ class HeartbeatElision:
                 self.end(client)
 
     def doubt(self, session: int) -> None:
-        """The client of a session was sent a notice, or its attachment to a server changes."""
+        """Flag a session for a check: its client was sent a notice, or its attachment to a server changes."""
         if session in self._of_session:
             self._doubted[session] = None
 
     def resume(self) -> None:
-        """Notices may be lost or denied. A client detects a missing notice only by the answer to a ping."""
+        """Resume the pings of clients that missed a notice, which they detect only from the reply to a ping."""
         doubted, self._doubted = self._doubted, {}
         for _, client in sorted(self._of_session[session] for session in doubted):
             attached = self._servers[client.server].attached.get(client.session)
@@ -142,7 +141,7 @@ class HeartbeatElision:
         )
 
     def _is_followed(self, leader: NuwaServer) -> bool:
-        """Whether a majority hears the leader. Otherwise it confirms no session, not even of a client beside it."""
+        """Whether a majority can reach the leader. Otherwise it confirms no session, not even of a local client."""
         members = [self._servers[number] for number, _ in leader.servers]
         near = sum(
             1

@@ -1,7 +1,7 @@
-"""Changes of Nuwa's members by an operator: the scenario's orders, and replacements for lost disks.
+"""Membership changes of Nuwa by an operator: the scenario's commands, and replacements for lost disks.
 
-Orders are carried out one after the other. A newcomer always gets a machine that never had a server: an address stands
-for one member, so a late message of the former server would count as the newcomer's.
+Commands are executed one at a time. A new server always gets a machine that never had one: an address identifies one
+member, so a late message of the former server would be attributed to the new one.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ class MemberChanges:
         self._given_up: set[str] = set()
 
     def start(self) -> None:
-        """Put the orders on the clock."""
+        """Schedule the scenario's commands."""
         for order in self._config.orders:
             self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
         if self._config.replace_lost_every is not None:
@@ -95,7 +95,7 @@ class MemberChanges:
             if self._withdraw is None or self._changes[0][1] != lost:
                 self._order(lost, spare.name)
                 continue
-            # The newcomer itself is lost, perhaps as a member already: the spare takes its place in this change.
+            # The new server is lost too, perhaps as a member already: the spare takes its place in this change.
             self._withdraw()
             self._withdraw = None
             leaving, _ = self._changes.popleft()

@@ -123,7 +123,7 @@ class Fired:
 
 @record
 class Forward:
-    """Server to leader: a client's change, or the beginning or end of a session."""
+    """Server to leader: a client's change, or the start or end of a session."""
 
     command: Command | OpenSession | EndSession
 
@@ -163,7 +163,7 @@ class ReplaceServer:
 class Replacement:
     """Server to operator: what the replacement waits for, empty when it is done, and the servers by then.
 
-    ``leader``: the address to which to send the order again; empty if this server knows none.
+    ``leader``: the address to which to resend the command; empty if this server knows none.
     """
 
     waits_for: str

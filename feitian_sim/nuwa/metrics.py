@@ -73,7 +73,7 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
         if not goes_on:
             return longest
         if longest > pauses[-1]:
-            # Where the loads begin no more operations, the open ones may still make the last pause the longest.
+            # If the loads start no more operations, the open ones may still make the last pause the longest.
             return AtLeast(longest) if len(open_s) and not _asks_on(tables, columns) else longest
         return AtLeast(longest) if longest else longest
 
@@ -81,7 +81,7 @@ def _pause(writes: bool) -> Callable[[Tables], Measured]:
 
 
 def _asks_on(tables: Tables, columns: Mapping[str, Column]) -> bool:
-    """Whether a load of these operations had not begun all of its own."""
+    """Whether a load of these operations had not yet started all its operations."""
     complete = tables.column("run.load_complete", "load").astype(str)
     loads = np.setdiff1d(tables.column("nuwa.account", "load").astype(str), complete)
     owners = columns["owner"].astype(str)

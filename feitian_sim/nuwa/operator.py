@@ -1,7 +1,7 @@
 """The operator of Nuwa: adds, removes or replaces a server while the cell serves.
 
-It repeats its order until the leader answers that the old server has left; each time the leader goes one step further.
-A successor of the operator may give the same order again.
+It repeats its command until the leader answers that the old server has left; each time the leader advances one step. A
+successor of the operator may send the same command again.
 """
 
 from __future__ import annotations
@@ -29,10 +29,10 @@ class NuwaOperator:
         self._learn = learn
 
     def replace(self, leaving: str, joining: str, done: Callable[[str], object]) -> Callable[[], None]:
-        """Replace the server at one address by the newcomer at another, which must run; either may be empty.
+        """Replace the server at one address by a new, running server at another; either may be empty.
 
-        ``done("")`` when the old one may be stopped; with a text when the operator may not do that. Call the result
-        to withdraw the order.
+        ``done("")`` is called when the old server may be stopped; with an error text if the operator has no permission.
+        Call the result to cancel the command.
         """
         sim, order, start_ns = self._endpoint.sim, ReplaceServer(leaving, joining), self._endpoint.sim.now
         number = sim.unfinished.begin(start_ns, ServerReplaced.kind, "ordered")

@@ -35,9 +35,9 @@ class OrderedDelivery:
         self._missing: Timer | None = None
 
     def begin_anew(self) -> None:
-        """The client connects to another server, which counts from its own start and reports what the last one has not.
+        """Reset for another server, which counts notices from its own start and reports the missed ones.
 
-        Waiting answers are dropped and asked for again: delivered now, they would overtake their notices.
+        Waiting answers are dropped and requested again: delivered now, they would overtake their notices.
         """
         self.heard = 0
         self._early.clear()

@@ -1,4 +1,4 @@
-"""A dictionary for trying changes: it copies each value of another dictionary on first use and leaves the original alone.
+"""A copy-on-access overlay of a dictionary, for trying changes without modifying the original.
 
 A tree has tens of thousands of nodes, and a change touches only a few of them.
 """

@@ -153,7 +153,7 @@ class NuwaServer:
         return self.disk.failed or (self.log is not None and not self.log.replica.is_voter)
 
     def boot(self, owner: Owner) -> None:
-        """Begin an incarnation."""
+        """Start an incarnation."""
         self._owner = owner
         self._is_traced = self._sim.facts.wants(CommandApplied)
         self.state = NuwaState(self._config.value_limit)
@@ -218,12 +218,12 @@ class NuwaServer:
 
     @property
     def _has_left(self) -> bool:
-        """Whether it belongs to the cell no more, or not yet."""
+        """Whether it is no longer, or not yet, a member of the cell."""
         return self.log is not None and self.log.ready and self.number not in self.log.replica.members
 
     def _members_changed(self) -> None:
         if self._has_left:
-            # Its state gets no older than this: clients must go elsewhere.
+            # Its state is no longer updated: clients must connect to another server.
             self._detach_all()
         # Clients whose pings are elided must send one to learn of it.
         self.on_turn()
@@ -234,7 +234,7 @@ class NuwaServer:
         self.attached.clear()
 
     def _replace(self, call: IncomingCall) -> None:
-        """Go one step further in replacing a server."""
+        """Advance the replacement of a server by one step."""
         log, order = self.log, call.message
         leaving, joining = self._group.number_of(order.leaving), self._group.number_of(order.joining)
         if (order.leaving and leaving is None) or (order.joining and joining is None):
@@ -335,7 +335,7 @@ class NuwaServer:
         self.on_turn()
 
     def arm_expiry(self) -> None:
-        """Set the timer of the next expiry anew: elision has begun or ended for a client, or the clock was changed."""
+        """Reschedule the expiry timer, after elision has started or ended for a client, or the clock changed."""
         if self.expiry is None:
             return
         assert self._owner is not None
@@ -356,7 +356,7 @@ class NuwaServer:
         self.arm_expiry()
 
     def _confirm(self, session: int, done: Callable[[Answer], object]) -> None:
-        """The leader has heard from a client. It confirms the session only while it certainly leads."""
+        """Handle a client's heartbeat at the leader, which confirms the session only while it certainly leads."""
         if self.log is None or self.expiry is None:
             done(failed(self.state.zxid, "no-leader"))
             return

@@ -1,12 +1,12 @@
-"""Session expiry: the sessions whose clients the leader has not heard from for too long. Pure.
+"""Session expiry: finds the sessions whose clients have sent no heartbeat within their timeout. Pure.
 
-Only the leader decides, by its own clock. A new leader gives every session its full time again, since it does not know
-when the previous leader last heard from the clients (Burrows, OSDI 2006, sec. 2.8). Sessions whose pings are elided
-count as heard (:mod:`.heartbeat_elision`).
+Only the leader decides, by its own clock. A new leader gives every session its full timeout again, since it does not know
+the last heartbeats that its predecessor received (Burrows, OSDI 2006, sec. 2.8). Sessions whose pings are elided count as
+alive (:mod:`.heartbeat_elision`).
 
-The sessions that may expire lie in a heap by the time at which they would, as far as that was known when they were put
-there. Since that time only grows, the first entry whose time is still right is the next session to expire, and sessions
-of which nothing is heard or changed cost nothing.
+The sessions that may expire are in a heap by their expiry time as of their insertion. Since that time only grows, the
+first entry whose time is still current is the next session to expire, and sessions without heartbeats or changes cost
+nothing.
 """
 
 from __future__ import annotations
@@ -16,19 +16,19 @@ from heapq import heapify, heappop, heappush, heapreplace
 
 
 class SessionExpiry:
-    """One leader's knowledge of the sessions: their time-outs, and when each client was last heard."""
+    """One leader's view of the sessions: their timeouts, and the last heartbeat of each client."""
 
     def __init__(self, sessions: Iterable[tuple[int, int]], now_ns: int) -> None:
         self._timeouts = dict(sessions)
         self._heard_ns = dict.fromkeys(self._timeouts, now_ns)
         # Sessions whose clients must send pings: only these may expire.
         self._unconfirmed = dict.fromkeys(self._timeouts)
-        # (time of expiry, session); entries of other sessions and with earlier times may be among them.
+        # Heap of (expiry time, session); it may contain stale entries.
         self._due = [(now_ns + timeout_ns, session) for session, timeout_ns in self._timeouts.items()]
         heapify(self._due)
 
     def opened(self, session: int, timeout_ns: int, now_ns: int) -> None:
-        """A session was opened, or its client has asked for it again."""
+        """A session was opened, or its client has repeated the request."""
         if session not in self._timeouts:
             self._timeouts[session] = timeout_ns
             self._heard_ns[session] = now_ns
@@ -74,7 +74,7 @@ class SessionExpiry:
         while (due_ns := self.next_due_ns()) is not None and due_ns <= now_ns:
             over[heappop(self._due)[1]] = None
         for session in over:
-            # It may expire until it has ended.
+            # It stays in the heap until it has ended.
             heappush(self._due, (self._expires_ns(session), session))
         return [session for session in self._timeouts if session in over] if over else []
 

@@ -32,7 +32,7 @@ def applied(server: int, slot: int, command: Any, answer: Answer) -> CommandAppl
 
 
 def sent(session: int, sequence: int, change: Change) -> CommandSent:
-    """The fact that a client asks for a change."""
+    """The fact that a client requests a change."""
     return CommandSent(session, sequence, *_said(change))
 
 

@@ -14,7 +14,7 @@ Done = Callable[[Answer], object]
 
 
 class VersionedFile:
-    """One file, as one session of one writer knows it. ``version``: that of its content; None while there is no file."""
+    """One file, as seen by one writer's session. ``version``: that of its content; None if there is no file."""
 
     def __init__(self, client: NuwaClient, path: str, version: int | None = None) -> None:
         self._client = client
@@ -25,7 +25,7 @@ class VersionedFile:
         """Read the present content; the error is ``no-node`` when there is no file."""
 
         def found(answer: Answer) -> None:
-            # The version before the content: what is written in between makes the next write fail, and is not lost.
+            # Read the version before the content: a concurrent write then makes the next write fail, and is not lost.
             self._version = answer.value.version if answer.ok else None
             if answer.ok:
                 self._client.read("get", self._path, done, fresh=True)

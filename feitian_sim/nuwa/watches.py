@@ -27,10 +27,10 @@ class Watch(NamedTuple):
 
 
 class WatchProgress:
-    """What a client has received from one of its watches: everything up to slot ``since_zxid``, and part of a later slot.
+    """What a client has received from a watch: everything up to slot ``since_zxid``, and part of a later slot.
 
-    One slot can change several paths (a ``multi``, the end of a session). A client that changes its server in the
-    middle of a slot therefore asks for the whole slot again, and skips the changes that it knows.
+    One slot can change several paths (a ``multi``, the end of a session). A client that changes its server in the middle
+    of a slot therefore requests the whole slot again, and skips the changes that it knows.
     """
 
     __slots__ = ("_again", "_last_paths", "_last_zxid", "since_zxid")

@@ -1,7 +1,7 @@
 """A Nuwa cell on a data centre: its servers on machines of different racks, and clients.
 
-At time 0 the cell has been running: server 0 leads, and the sessions, files and watches that were prepared are known
-to every server, without a message. On bare machines it begins with its installation, which brings only the files.
+At time 0 the cell is already running: server 0 leads, and the prepared sessions, files and watches are known to every
+server, without a message. On bare machines it starts with its installation, which provides only the files.
 """
 
 from __future__ import annotations
@@ -67,12 +67,12 @@ class NuwaCell:
         self._agents: dict[int, Agent] = {}
         #: The services of the platform, by their names.
         self.named: dict[str, NamedService] = {}
-        #: Whether sessions and watches are made by messages. Until the cell starts, they have been there since before
-        #: time 0; on bare machines none has.
+        #: Whether sessions and watches are created by messages. Before the cell starts, they are preloaded as existing
+        #: before time 0; never on bare machines.
         self.started = all(machine.is_bare for machine in machines)
         for machine in datacenter.machines:
             if machine.is_bare:
-                # Later nobody would install it.
+                # An agent created later would never be installed.
                 self.agent(machine)
         sim.final_probes.append(self._tell_abandoned)
 
@@ -88,10 +88,10 @@ class NuwaCell:
     # Replacement of servers
 
     def newcomer(self, machine: Machine) -> Daemon:
-        """Put a server on a machine that has none, to replace another; it is to be started before that is ordered.
+        """Create a replacement server on a machine that has none; start it before requesting the replacement.
 
-        Like the first servers, it has the files that were prepared before time 0. A server that was put there and has
-        never started is used again: two with one address would count for each other in a quorum.
+        Like the first servers, it has the files that were prepared before time 0. A server that was created there and has
+        never started is reused: two with one address would count for each other in a quorum.
         """
         for daemon in self.daemons:
             if daemon.machine is machine and not daemon.incarnation:
@@ -128,9 +128,9 @@ class NuwaCell:
 
     @property
     def most_advanced(self) -> NuwaServer:
-        """The leader; without one, the server that has applied most, since an applied command was chosen for good.
+        """The leader; without one, the server with the highest applied slot, since applied commands are committed.
 
-        Others may have it only in their logs, and learn that it was chosen when there is a leader again.
+        Others may have a command only in their logs, and learn that it was chosen when there is a leader again.
         """
         return self.leader or max(self.servers, key=lambda server: server.state.zxid)
 
@@ -155,7 +155,7 @@ class NuwaCell:
     # Before time 0
 
     def _slot(self) -> int:
-        # Slots before the first leader's own: the log begins with them done.
+        # Slots before the first leader's own: the log starts with them applied.
         self._prepared += 1
         return self._prepared
 
@@ -166,20 +166,20 @@ class NuwaCell:
         return answer.value
 
     def make(self, path: str, value: bytes = b"") -> None:
-        """A file or directory that has been there since before time 0."""
+        """Preload a file or directory, as existing before time 0."""
         session = self._session("the beginning", self.config.session)
         self._apply(Command(session, self._slot(), 0, Create(path, value), 0))
         del self._origin.sessions[session]
 
     def _session(self, owner: str, timeout_ns: int, subject: str = "") -> int:
-        # Sessions of before have negative numbers, which no slot gives.
+        # Preloaded sessions have negative numbers, which cannot collide with slots.
         number = -self._slot()
         self._origin.zxid = number
         self._origin.open_as(number, OpenSession(owner, f"before {number}", timeout_ns, subject))
         return number
 
     def since_before(self, client: NuwaClient) -> None:
-        """A client has had a session since before time 0; it is connected to its server when the cell starts.
+        """Preload a session for a client, as opened before time 0; it connects when the cell starts.
 
         On bare machines there is no cell yet: the client opens a session as soon as there is one.
         """
@@ -190,7 +190,7 @@ class NuwaCell:
         self._old_clients.append(client)
 
     def make_ephemeral(self, session: int, path: str, value: bytes, *, sequential: bool = False) -> str:
-        """A file that has belonged to such a session since before time 0; its path."""
+        """Preload an ephemeral file of a preloaded session; returns its path."""
         return str(self._apply(Command(session, self._slot(), 0, Create(path, value, True, sequential), 0)))
 
     def start(self) -> None:

@@ -33,7 +33,7 @@ class Operation(StrictModel):
 class MachineAdd(Operation):
     """Adds machines to the cluster: until now they were in their racks, switched off and empty.
 
-    Of which kind they are, ``cluster.machines`` says; ``target: {machine_kind: new}`` adds all of one kind.
+    ``cluster.machines`` sets their kind; ``target: {machine_kind: new}`` adds all of one kind.
     """
 
     kind: Literal["machine-add"]

@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("operations.ordered")
 class Ordered(Fact):
-    """The operator ordered an action on one machine; the subsystem that carries it out reports the result."""
+    """The operator requested an action on one machine; the subsystem that executes it reports the result."""
 
     operation: str
     action: str
@@ -16,7 +16,7 @@ class Ordered(Fact):
 
 @fact("workloads.vacating_began", canonical=False, detail=True)
 class VacatingBegan(Fact):
-    """An operator has ordered that what tenants have on a machine's process of this role is moved elsewhere."""
+    """An operator has requested that tenants are drained from a machine's process of this role."""
 
     role: str
     machine: str
@@ -24,7 +24,7 @@ class VacatingBegan(Fact):
 
 @fact("workloads.vacating_ended", canonical=False, detail=True)
 class VacatingEnded(Fact):
-    """The operator was told that this is done."""
+    """The operator was notified that the drain is complete."""
 
     role: str
     machine: str

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 _CHUNK_SERVER = "pangu.chunkserver"
 _TUBO = "fuxi.tubo"
-#: Processes that carry out a part of an operation.
+#: Processes that execute a part of an operation.
 _OPERATORS = ("pangu.master", "fuxi.master", "ecs.master")
 #: A server whose disks are fuller than this may have no room for a replica.
 _FULL_RATIO = 0.9
@@ -31,7 +31,7 @@ _FULL_RATIO = 0.9
 
 @dataclass(slots=True)
 class _Operation:
-    """The last order for a machine, and what has come of it."""
+    """The last operation requested for a machine, and its progress."""
 
     action: str
     #: Steps so far: replicas moved, roles installed.
@@ -42,7 +42,7 @@ class _Operation:
 
 
 class OperationsEnd(Promises):
-    """OP1: an operation goes on as long as it makes steps. A drain may be blocked only where no place is left."""
+    """OP1: an operation keeps making progress. A drain may be blocked only if there is no room elsewhere."""
 
     id = "OP1"
     name = "operations.finish"
@@ -60,7 +60,7 @@ class OperationsEnd(Promises):
         self._closed: list[str] = []
         self._drain_ns = self._linger_ns = 0
 
-    # Orders and their steps
+    # Operations and their steps
 
     @on("operations.ordered")
     def _ordered(self, now_ns: int, fact: facts.Ordered) -> None:
@@ -71,7 +71,7 @@ class OperationsEnd(Promises):
         self._operations.pop(fact.server, None)
 
     def _of(self, machine: str) -> _Operation:
-        """The operation of a machine; one that nobody looks at if it has none."""
+        """The operation of a machine; a throwaway object if it has none."""
         return self._operations.get(machine) or _Operation("")
 
     @on("pangu.move")
@@ -128,7 +128,7 @@ class OperationsEnd(Promises):
     def _of_pangu(self, now_ns: int, fact: pangu_trace_facts.DrainStatus) -> None:
         self._linger_ns, self._width = fact.linger_ns, fact.width
 
-    # Judging
+    # Evaluation
 
     def open(self, now_ns: int) -> Iterator[Open]:
         """The operations on machines of the core that have not ended."""
@@ -150,7 +150,7 @@ class OperationsEnd(Promises):
         return has_packages and all(one in core.machines for one in (machine, *servers))
 
     def _to_join(self, machine: str) -> tuple[str, int]:
-        """The obstacle of an addition, and its grace; empty: nothing."""
+        """What blocks an addition (empty if nothing), and its grace period."""
         if machine in self._off:
             return "it is switched off", 0
         for role, status in self.core.roles.items():
@@ -159,7 +159,7 @@ class OperationsEnd(Promises):
         return "Fuxi gives it no work" if machine in self._closed else "", 0
 
     def _to_leave(self, machine: str, operation: _Operation) -> tuple[str, int]:
-        """The obstacle of a drain or a decommission, and its grace; empty: nothing."""
+        """What blocks a drain or a decommission (empty if nothing), and its grace period."""
         if machine in self._off:
             return "", 0
         roles = self.core.roles

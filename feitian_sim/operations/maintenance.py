@@ -1,4 +1,4 @@
-"""``maintenance`` load: an operator moves what tenants have on a process elsewhere, and restarts the process."""
+"""``maintenance`` load: an operator drains the tenants' work from a process and restarts the process."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from feitian_sim.operations.facts import VacatingBegan, VacatingEnded
 from feitian_sim.operations.maintenance_config import MaintenanceLoad
 from feitian_sim.workloads.context import LoadContext
 
-#: How often the operator looks whether a paused process goes on.
+#: Interval at which the operator polls whether a paused process has resumed.
 _LOOK_NS = 200 * MILLISECOND
 
 
@@ -49,7 +49,7 @@ class Maintenance:
             yield from self._maintain(self._drawn())
 
     def _drawn(self) -> Daemon:
-        """Any process of the role. Where one of them leads, it is drawn every other time."""
+        """A random process of the role. If the role has a leader, that is chosen half of the time."""
         any_one, leader = self._draws.choice(self._daemons), self._leader() if self._draws.integer(2) else None
         return next((one for one in self._daemons if one.machine.name == leader), any_one)
 

@@ -12,7 +12,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 class MaintenanceLoad(Load):
-    """An operator vacates the processes of a role and restarts them, one at a time, as an upgrade does."""
+    """An operator drains the processes of a role and restarts them, one at a time, as a rolling upgrade does."""
 
     kind: Literal["maintenance"]
     #: A role that a subsystem declares as ``drainable``; ``scenario/load_kinds.py`` fills in the choices.

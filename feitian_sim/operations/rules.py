@@ -1,7 +1,7 @@
-"""Rules of operations: which machines each selects, which are absent at the beginning, and which are impossible.
+"""Rules of operations: which machines each selects, which are absent at the start, and which are impossible.
 
-Pure: computed from the scenario alone, so that an impossible operation is refused, with its remedy, when the scenario
-is read.
+Pure: computed from the scenario alone, so that an impossible operation is rejected, with its remedy, when the scenario is
+read.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Order:
 
 
 def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[int, Stream]) -> list[Order]:
-    """All orders, by time and then as the scenario lists them; ``stream_of`` has the draws of each operation."""
+    """All commands, by time and then in scenario order; ``stream_of`` has each operation's random stream."""
     found = []
     for position, operation in enumerate(operations):
         kind = str(getattr(operation, "kind", ""))
@@ -45,7 +45,7 @@ def orders(operations: Sequence[Operation], where: Places, stream_of: Mapping[in
 
 
 def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
-    """Machines whose first order adds them."""
+    """Machines whose first operation adds them."""
     first: dict[str, str] = {}
     for order in found:
         for machine in order.machines:
@@ -54,7 +54,7 @@ def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
 
 
 def added_later(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
-    """Machines that are absent at the beginning, or may be: those among which a ``machine-add`` will choose."""
+    """Machines that are or may be absent at the start: the candidates of a ``machine-add``."""
     found = [
         Order("", one.at, _ACTIONS[str(getattr(one, "kind", ""))], candidates(one.target, one.unit, where))
         for one in operations
@@ -91,7 +91,7 @@ def check_operation(
 def racks_left(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
-    """Numbers of machines and racks that accept replicas when all drains have begun, in any order."""
+    """Numbers of machines and racks that accept replicas when all drains have started, in any order."""
     return _without([one for one in operations if getattr(one, "kind", "") != "machine-add"], cluster, roles)
 
 

@@ -1,4 +1,4 @@
-"""Puts the operations of a scenario on the clock."""
+"""Schedules the operations of a scenario."""
 
 from __future__ import annotations
 
@@ -16,16 +16,16 @@ from feitian_sim.pangu.master.membership import Action
 
 
 class Operator(Protocol):
-    """Receiver of the orders: the operator of Pangu, or Dayu where it is."""
+    """Receiver of the commands: the operator of Pangu, or Dayu if it is present."""
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
-        """Have machines added, drained or decommissioned."""
+        """Request that machines be added, drained or decommissioned."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class Installed:
-    """The orders of one run."""
+    """The operator's commands of one run."""
 
     orders: tuple[Order, ...]
     #: Machines that are switched off until they are added.
@@ -51,7 +51,7 @@ def prepare(
 
 
 def schedule(sim: Simulation, datacenter: DataCenter, operator: Operator, installed: Installed) -> None:
-    """Give each order at its time."""
+    """Schedule each command for its time."""
     for order in installed.orders:
         sim.call_at(order.at_ns, _giver(sim, datacenter, operator, order))
 

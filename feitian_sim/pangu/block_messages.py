@@ -20,10 +20,10 @@ _BYTES_PER_ENTRY = 16
 
 @record
 class CreateBlocks:
-    """Client to master: create a random access file and open it for this client. Answered by :class:`BlocksOpened`.
+    """Client to master: create a random access file and open it. Answered by :class:`BlocksOpened`.
 
-    ``holder``: the client's name, ``~`` and a number. It names what the client opens and no other open file, so that a
-    retry is known as one, and a client that has restarted fences what it had open before.
+    ``holder``: the client's name, ``~`` and a number. It uniquely identifies this open file, so that a retry is
+    recognised, and a client that has restarted fences the handles that it had before.
     """
 
     path: str
@@ -46,7 +46,7 @@ class OpenBlocks:
 
 @record
 class ReopenChunk:
-    """Client to master: a replica has refused ``version`` of a chunk, or does not answer: say how the chunk goes on.
+    """Client to master: recover a chunk after a replica has rejected ``version`` or did not answer.
 
     ``failed``: servers to leave out. Answered by :class:`OpenChunk`.
     """
@@ -80,7 +80,7 @@ class OpenChunk:
 
 @record
 class BlocksOpened:
-    """Master to client: the random access file is the client's alone; what was open before is fenced."""
+    """Master to client: the client has exclusive access to the random access file; earlier handles are fenced."""
 
     size_bytes: int
     block_bytes: int
@@ -100,7 +100,8 @@ class OpenReplica:
     """Master to a replica of a random access file: take this version, and serve clients that have it.
 
     Replicas of versions from ``floor`` on may take it. ``make``: "empty" makes a new replica; "copy" makes one that takes
-    writes, until an order to copy the rest comes. Answered by :class:`feitian_sim.pangu.messages.VersionTaken` or Failed.
+    writes, until a command to copy the rest arrives. Answered by :class:`feitian_sim.pangu.messages.VersionTaken` or
+    Failed.
     """
 
     chunk: int
@@ -157,10 +158,10 @@ class BlocksTaken:
 
 @record
 class BlocksRefused:
-    """Replica to client: it is not open under this version, or damaged, or its disk refuses the write."""
+    """Replica to client: it is not open under this version, or damaged, or its disk rejects the write."""
 
     reason: str
-    #: Whether the client must ask the master how the chunk goes on.
+    #: Whether the client must reopen the chunk at the master.
     closed: bool = False
     damaged: bool = False
 
@@ -173,7 +174,7 @@ class ReadBlocks:
     version: int
     first: int
     count: int
-    #: Bytes of so many blocks.
+    #: Bytes of ``count`` blocks.
     length_bytes: int
 
 
@@ -240,5 +241,5 @@ class PullBlocks:
     chunk: int
     version: int
     into_disk: str
-    #: Most that the transfer may take, bits per second.
+    #: Maximum rate of the transfer, bits per second.
     cap_bps: int

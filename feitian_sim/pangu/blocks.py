@@ -1,10 +1,10 @@
-"""The blocks of random access files: each has the content of its last write, that write's number, and its own checksum.
+"""The blocks of random access files: each has the content of its last write, its number, and a checksum.
 
-The one client that writes to a file numbers its writes. So of two contents of a block the one with the higher number is
-the newer one, wherever the two meet: when a write comes twice or late, while a replica is copied, and when another client
-takes the file over. A block that was never written takes no memory here, and reads as zeros.
+The single writer of a file numbers its writes. So of two contents of a block the one with the higher number is always the
+newer: when a write is duplicated or late, while a replica is copied, and when another client takes the file over. A block
+that was never written takes no memory here, and reads as zeros.
 
-*Preloaded* blocks stand for data that was written before the simulation. They take no memory and read as zeros too, but
+*Preloaded* blocks represent data that was written before the simulation. They take no memory and read as zeros too, but
 they are on the disk: reading or copying them costs what it costs for written blocks. Faults do not corrupt them.
 """
 

@@ -1,7 +1,7 @@
 """Messages of the data path: between clients and chunk servers, and among chunk servers.
 
-Bytes travel as flows beside these; a message carries only what stands for them (extents and their checksum). Messages
-to and from the master are in ``messages``.
+Bytes travel as separate flows; a message carries only their description (extents and their checksum). Messages to and
+from the master are in ``messages``.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ class WriteOpened:
 
 @record
 class WriteRefused:
-    """Primary to client: the write is refused. ``full`` asks for another chunk; ``failed`` names the servers at fault."""
+    """Primary to client: the write is rejected. ``full``: use another chunk; ``failed``: the servers at fault."""
 
     reason: str
     full: bool = False
@@ -121,7 +121,7 @@ class AppendLog:
 
     chunk: int
     version: int
-    #: Where in the chunk it belongs: appends that arrive earlier than those before them wait for these.
+    #: Offset in the chunk: an append that arrives out of order waits for its predecessors.
     offset_bytes: int
     extent: Extent
     crc: int
@@ -162,12 +162,12 @@ class PullChunk:
     length_bytes: int
     #: Disk that the bytes go to at the reader, "" when they go to its memory.
     into_disk: str = ""
-    #: Most that the transfer may take, bits per second; 0 for no limit.
+    #: Maximum rate of the transfer, bits per second; 0 for no limit.
     cap_bps: int = 0
     #: Share of a link beside other transfers of its class.
     weight: float = 1.0
     traffic_class: TrafficClass = "normal"
-    #: Whether to send the extents that begin in this part, each whole, and to check no others.
+    #: Whether to send the extents that start in this part, each whole, and to check no others.
     records: bool = False
 
 
@@ -181,9 +181,9 @@ class ChunkPulled:
     crc: int
     #: Bytes that were moved.
     moved_bytes: int
-    #: Whether the chunk is read too often there: then the reader asks the master again for locations.
+    #: Whether the chunk is read too often there: then the reader refreshes its locations from the master.
     hot: bool = False
-    #: Where in the chunk the extents begin.
+    #: Offset in the chunk at which the extents start.
     offset_bytes: int = 0
     #: Bytes of the data that are in this message, and not in a flow before it.
     inline_bytes: int = 0

@@ -1,8 +1,8 @@
 """Columns of the large tables: numpy arrays that take as few bytes as their values need.
 
-There are tens of millions of chunks, and most are as they were placed. A column whose values are all equal takes a few
-bytes: every row is the same place in memory (numpy's broadcasting). It is read as any other array, and cannot be
-written to. The first change makes it a whole column. Other columns have the narrowest type that holds their values.
+There are tens of millions of chunks, and most never change after placement. A column whose values are all equal takes a
+few bytes: all rows share one memory location (numpy broadcasting). It reads like any other array but is read-only; the
+first write materializes it. Other columns have the narrowest type that holds their values.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import numpy as np
 import numpy.typing as npt
 
 Column = npt.NDArray[Any]
-#: Rows that a growing column has room for beyond those asked for, at least.
+#: Minimum number of spare rows that a growing column allocates.
 _SPARE_ROWS = 1024
 
 
@@ -23,12 +23,12 @@ def constant(value: int, rows: int, kind: npt.DTypeLike) -> Column:
 
 
 def narrowest(least: int, most: int) -> np.dtype[Any]:
-    """The narrowest signed type for whole numbers from ``least`` to ``most``."""
+    """The narrowest signed type for integers from ``least`` to ``most``."""
     return np.promote_types(np.min_scalar_type(min(least, -1)), np.min_scalar_type(-1 - most))
 
 
 def compact(values: Column) -> Column:
-    """The same whole numbers, none of them negative, in as few bytes as they need."""
+    """The same non-negative integers, stored in as few bytes as possible."""
     if not len(values):
         return values.astype(np.int8)
     least, most = int(values.min()), int(values.max())
@@ -37,7 +37,7 @@ def compact(values: Column) -> Column:
 
 
 def picked(column: Column, rows: Column) -> Column:
-    """The values of some rows (a mask, or their numbers); a constant column remains one."""
+    """The values of the selected rows (a mask or indices); a constant column stays constant."""
     if column.strides == (0,) and len(column):
         chosen = int(np.count_nonzero(rows)) if rows.dtype == np.bool_ else len(rows)
         return np.broadcast_to(column[0], chosen)
@@ -58,10 +58,10 @@ def written(column: Column, row: int, value: int) -> Column:
 
 
 def grown(column: Column, rows: int, value: int = 0) -> Column:
-    """A longer copy of a column, for ``rows`` rows and some to come; new rows hold ``value``."""
+    """A longer copy of a column, for ``rows`` rows plus spare capacity; new rows hold ``value``."""
     # Doubling would leave half of a large table empty.
     longer = max(rows, len(column) + len(column) // 8 + _SPARE_ROWS)
-    # Memory that was never written to takes none.
+    # Pages that are never written take no physical memory.
     copy = np.zeros((longer, *column.shape[1:]), dtype=column.dtype)
     copy[: len(column)] = column
     if value:

@@ -13,7 +13,7 @@ from feitian_sim.replog import ReplogConfig
 
 
 class HeartbeatConfig(StrictModel):
-    """Heartbeats of chunk servers, and the silence after which one is dead."""
+    """Heartbeats of chunk servers, and the timeout after which a server is declared dead."""
 
     every: Duration = Field(
         default=written("3s"), gt=0, description="Between heartbeats; default 3s. Source: HDFS, MSST 2010, sec. 2."
@@ -179,7 +179,7 @@ class DrainConfig(StrictModel):
 
 
 class DatasetConfig(StrictModel):
-    """Files that are there when the simulation begins, placed by the policy."""
+    """Files that exist when the simulation starts, placed by the policy."""
 
     bytes: Size = Field(gt=0, description="Size of all files together, each counted once, in size units; no default.")
     file_size: SizeDistribution = Field(
@@ -295,7 +295,7 @@ class BlockFileConfig(StrictModel):
 
 
 class SurveyConfig(StrictModel):
-    """Survey: what is counted of the dataset's layout before anything happens to it."""
+    """Survey: static analysis of the dataset's initial layout."""
 
     bursts: tuple[Ratio | int, ...] = Field(
         default=(written("1%"), 3, 4, 5, 10, 20, 50),
@@ -325,7 +325,7 @@ class SurveyConfig(StrictModel):
 def _master_log() -> ReplogConfig:
     """The masters' log. Nuwa elects its leader.
 
-    Masters on standby need not learn at once that a record is chosen: the next one mostly tells them, and a new leader
+    Standby masters need not learn at once that a record is chosen: the next record usually carries that, and a new leader
     finds out itself. A standby of HDFS reads the journal once a minute (dfs.ha.tail-edits.period).
     """
     return ReplogConfig(self_elect=False, announce_after=written("1s"))
@@ -505,7 +505,7 @@ class PanguConfig(StrictModel):
     @model_validator(mode="after")
     def _replication_sets_replicas(self) -> PanguConfig:
         if self.code is None:
-            # The model is frozen, and nobody has seen it yet.
+            # The model is frozen, but still under construction.
             object.__setattr__(self, "replicas", self.scheme.width)
         return self
 

@@ -1,12 +1,12 @@
-"""The content of replicas: extents that stand for the bytes, under a real CRC-32C.
+"""The content of replicas: extents that represent the bytes, under a real CRC-32C.
 
-An extent names a write (writer, sequence number) and the part of it (offset, length): two replicas hold the same bytes
+An extent names a write (writer, sequence number) and a part of it (offset, length): two replicas hold the same bytes
 exactly when they hold the same extents. The checksum is computed over their canonical encoding and stored beside them.
-Faults of a disk alter the encoding and leave the stored checksum as it was, so damage is found by reading or scrubbing
-and in no other way.
+Disk faults alter the encoding and leave the stored checksum unchanged, so corruption is found only by reading or
+scrubbing.
 
-A write may carry a small value beside its length: a record of a log, a block of a table. It stands for what the bytes
-say, is under the checksum and is damaged with them. So what a reader decodes is what its replica holds.
+A write may carry a small value beside its length: a record of a log, a block of a table. The value represents the
+payload, is covered by the checksum and is corrupted with the bytes. So a reader decodes what its replica holds.
 """
 
 from __future__ import annotations
@@ -30,10 +30,10 @@ class Extent:
 
     writer: str
     sequence: int
-    #: Where in the write the run begins.
+    #: Offset of the run within the write.
     offset_bytes: int
     length_bytes: int
-    #: What the bytes say, where somebody reads it.
+    #: The payload, if any reader decodes it.
     value: bytes = b""
 
     def encoded(self) -> bytes:
@@ -49,14 +49,14 @@ def checksum(extents: Iterable[Extent]) -> int:
 
 
 def extended_checksum(crc: int, extents: Iterable[Extent]) -> int:
-    """The checksum of what ``crc`` stands for with the extents after it: a CRC can be continued."""
+    """Extend the checksum ``crc`` with appended extents; a CRC can be computed incrementally."""
     for extent in extents:
         crc = google_crc32c.extend(crc, extent.encoded())
     return crc
 
 
 def total_bytes(extents: Iterable[Extent]) -> int:
-    """Bytes that the extents stand for."""
+    """Total length of the extents in bytes."""
     return sum(map(_length_bytes, extents))
 
 

@@ -1,4 +1,4 @@
-"""The preloaded dataset: its files are drawn, cut into chunks and placed in one vectorised step, before a run begins."""
+"""The preloaded dataset: files are drawn, cut into chunks and placed in one vectorised step before a run."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ EMPTY = Dataset(np.zeros(0, dtype=np.int64), np.zeros(0, dtype=np.int64), np.zer
 
 
 def draw(sim: Simulation, config: DatasetConfig | None, chunk_size_bytes: int) -> Dataset:
-    """Draw the dataset of the scenario; the last file is cut so that the sizes add up to what was asked for."""
+    """Draw the scenario's dataset; the last file is truncated so that the sizes sum to the configured total."""
     if config is None:
         return EMPTY
     return cut(_file_sizes(sim.stream("pangu.dataset"), config), chunk_size_bytes)
@@ -79,7 +79,7 @@ def laid_out(
 
 
 def prepare(sim: Simulation, view: ClusterView, policy: PlacementPolicy, scheme: Redundancy) -> None:
-    """Prepare the policy for groups of this scheme. Raises :class:`ScenarioError` if it refuses them."""
+    """Prepare the policy for groups of this scheme. Raises :class:`ScenarioError` if it rejects them."""
     if scheme.is_code and (refusal := policy.refusal(scheme.width)):
         raise ScenarioError(f"stripes of {scheme.name} cannot be placed: {refusal}")
     policy.prepare(view, scheme.width, sim.stream("pangu.placement", "", "policy"))
@@ -118,13 +118,13 @@ def with_parities(lengths: Column, code: Redundancy) -> Column:
 
 
 def by_chunk(stripes: Servers, chunks: int, code: Redundancy) -> Servers:
-    """The servers of the stripes of so many chunks as one column, in the order of :func:`with_parities`."""
+    """The servers of the stripes of ``chunks`` chunks as one column, in the order of :func:`with_parities`."""
     data, parities = stripes[:, : code.data_count], stripes[:, code.data_count :]
     return np.concatenate([data.ravel()[:chunks], parities.ravel()])[:, None]
 
 
 def piece_lengths(lengths: Column, code: Redundancy) -> Column:
-    """Bytes of each piece of the dataset's stripes, [stripes, width]; 0 for the chunks that the last stripe lacks."""
+    """Bytes of each piece of the dataset's stripes, [stripes, width]; 0 for the last stripe's padding."""
     data = np.pad(lengths, (0, -len(lengths) % code.data_count)).reshape(-1, code.data_count)
     return np.hstack([data, np.repeat(data.max(axis=1, keepdims=True), code.width - code.data_count, axis=1)])
 

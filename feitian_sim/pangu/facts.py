@@ -36,7 +36,7 @@ class ServerDead(Fact):
 
 @fact("pangu.server_returned")
 class ServerReturned(Fact):
-    """A chunk server registered: what it holds that is good, stale (dropped) or one too many (dropped)."""
+    """A chunk server registered; counts of its replicas that are good, stale (dropped) or surplus (dropped)."""
 
     server: str
     kept: int
@@ -91,14 +91,14 @@ class RepairFailed(Fact):
 
 @fact("pangu.chunk_unavailable")
 class ChunkUnavailable(Fact):
-    """The master knows no living replica of the chunk; it may come back with a server."""
+    """The master knows no live replica of the chunk; one may come back with a server."""
 
     chunk: int
 
 
 @fact("pangu.chunk_available")
 class ChunkAvailable(Fact):
-    """A chunk that was unavailable has a living replica again."""
+    """A chunk that was unavailable has a live replica again."""
 
     chunk: int
 
@@ -192,7 +192,7 @@ class BurstSurveyed(Fact):
 
 @fact("pangu.redundancy", canonical=False)
 class Redundancy(Fact):
-    """Sampled: how many chunks lack ``missing`` of their replicas, by the replicas that are really there.
+    """Sampled: number of chunks with ``missing`` replicas missing, by ground truth.
 
     A stripe counts as one chunk, and its pieces as replicas.
     """
@@ -203,10 +203,10 @@ class Redundancy(Fact):
 
 @fact("pangu.short_chunks", canonical=False)
 class ShortChunks(Fact):
-    """Sampled, and told when it changes: how many chunks on the disks of a server lack a replica, here or elsewhere.
+    """Sampled, and emitted on change: number of under-replicated chunks on the disks of a server.
 
-    For the servers that ``cluster.sample_machines`` names, also while they are down. A piece of a stripe counts while
-    the stripe lacks a piece.
+    For the servers that ``cluster.sample_machines`` names, also while they are down. The missing replica may be on any
+    server. A piece of a stripe counts while the stripe is missing a piece.
     """
 
     server: str
@@ -235,7 +235,7 @@ class Unserved(Fact):
 
 @fact("pangu.repair_queue", canonical=False)
 class RepairQueue(Fact):
-    """Sampled: chunks that wait for repair, and clones under way."""
+    """Sampled: chunks that wait for repair, and clones in progress."""
 
     queued: int
     running: int
@@ -257,11 +257,11 @@ class ReplicaExtended(Fact):
 
 @fact("pangu.chunk_told", canonical=False, detail=True)
 class ChunkTold(Fact):
-    """At the end: the servers that hold a sealed chunk, as the active master believes, and those that really do.
+    """At the end: the holders of a sealed chunk according to the active master, and by ground truth.
 
     Servers are machines, separated by spaces. ``holders`` are up, and have the chunk whole and undamaged. ``promised``:
-    whether a client got an acknowledgement for something in it. ``alternatives``: where the believed servers break
-    the rule of the placement policy, the servers of other racks that have room for a replica; otherwise empty.
+    whether a client got an acknowledgement for data in it. ``alternatives``: if the believed servers violate the
+    placement policy, the servers of other racks that have room for a replica; otherwise empty.
     """
 
     chunk: int
@@ -275,7 +275,7 @@ class ChunkTold(Fact):
 
 @fact("pangu.chunk_hot")
 class ChunkHot(Fact):
-    """A chunk is read so often at one server that another gets a temporary copy. ``served``: servers that had it."""
+    """A chunk is hot at one server, so another gets a temporary copy. ``served``: servers that had it."""
 
     chunk: int
     server: str
@@ -286,7 +286,7 @@ class ChunkHot(Fact):
 
 @fact("pangu.hot_copy_made")
 class HotCopyMade(Fact):
-    """A temporary copy of a hot chunk can be read; it was ordered at ``since_ns``."""
+    """A temporary copy of a hot chunk is readable; it was requested at ``since_ns``."""
 
     chunk: int
     source: str
@@ -305,9 +305,9 @@ class HotCopyDropped(Fact):
 
 @fact("pangu.client_paused")
 class ClientPaused(Fact):
-    """A client's operation was interrupted: from the first failed try until data was read or is safe, or to its end.
+    """A client's operation was interrupted: from the first failed attempt until progress or its end.
 
-    That the master tells where a chunk is does not end an interruption.
+    Progress means that data was read or is durable. A chunk lookup at the master does not end an interruption.
     """
 
     client: str
@@ -317,10 +317,10 @@ class ClientPaused(Fact):
 
 @fact("pangu.shortage", canonical=False)
 class Shortage(Fact):
-    """Sampled: replicas that the master knows to be missing of the chunks of all files, lost chunks included.
+    """Sampled: missing replicas known to the master, over the chunks of all files, lost chunks included.
 
     ``replicas`` is counted in its table of locations. ``expected`` is its running balance: replicas found missing, less
-    those that were restored, came back or were deleted. A new master emits none until it has heard from all servers.
+    those that were restored, came back or were deleted. A new master emits none until all servers have reported.
     """
 
     replicas: int
@@ -342,10 +342,10 @@ class Survival(Fact):
 
 @fact("pangu.promises", canonical=False)
 class Promises(Fact):
-    """At the end, by ground truth: files with acknowledged data, and how many of them the cell could not give back.
+    """At the end, by ground truth: files with acknowledged data, and how many of them the cell has lost.
 
-    ``lost_metadata`` counts files whose name or chunks are not in the master's durable log; ``lost_bytes`` files with
-    an acknowledged extent that no working disk holds undamaged.
+    ``lost_metadata`` counts files whose name or chunks are not in the master's durable log; ``lost_bytes`` files with an
+    acknowledged extent that no working disk holds undamaged.
     """
 
     files: int

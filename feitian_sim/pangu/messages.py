@@ -109,7 +109,7 @@ class SnapshotFile:
 
 @record
 class UndeleteFile:
-    """Client to master: bring back the file of this path that was deleted last. Answered by :class:`Done`.
+    """Client to master: restore the most recently deleted file of this path. Answered by :class:`Done`.
 
     ``token`` names the attempt, as in :class:`CreateFile`.
     """
@@ -168,8 +168,8 @@ class RecoverLog:
 class ExtendLog:
     """Client to master: the writer of a log needs a new chunk, not on ``exclude``. Answered by :class:`ChunkCreated`.
 
-    ``finished`` is the chunk before, -1 if there is none, with ``length_bytes`` acknowledged; the servers of ``failed``
-    lack some of it. ``writer`` is as in :class:`AddChunk`.
+    ``finished`` is the previous chunk, -1 if there is none, with ``length_bytes`` acknowledged; the servers of ``failed``
+    are missing some of it. ``writer`` is as in :class:`AddChunk`.
     """
 
     path: str
@@ -185,7 +185,7 @@ class ExtendLog:
 class ChunkCreated:
     """Master to client: all of ``servers`` have an empty replica of this chunk, to which the client writes itself.
 
-    ``offset_bytes``: where in the file the chunk begins.
+    ``offset_bytes``: the offset of the chunk in the file.
     """
 
     chunk: int
@@ -245,7 +245,7 @@ class ChunkPlace:
 
 @record
 class Located:
-    """Master to client: the file's size, number of chunks, and the chunks asked for."""
+    """Master to client: the file's size, number of chunks, and the requested chunks."""
 
     size_bytes: int
     chunk_count: int
@@ -282,8 +282,8 @@ class AddChunk:
 class LeaseLast:
     """Client to master: grant a lease to append to the file, on its last chunk or on a new one. Answered by Leased.
 
-    The last chunk is sealed first when it is ``full``, or when one of its servers is in ``exclude``. ``client`` asks:
-    another one may have the file for itself.
+    The last chunk is sealed first when it is ``full``, or when one of its servers is in ``exclude``. ``client`` is the
+    requester, which is checked against the file's exclusive writer.
     """
 
     path: str
@@ -310,7 +310,7 @@ class SealChunk:
     path: str
     chunk: int
     length_bytes: int
-    #: Servers whose replica lacks some of the writes.
+    #: Servers whose replica is missing some of the writes.
     failed: tuple[int, ...] = ()
 
 
@@ -325,16 +325,16 @@ class BadReplica:
 
 @record
 class Done:
-    """Answer to a request or command: it is carried out, and durable."""
+    """Answer to a request or command: it was executed, and is durable."""
 
 
-#: Code of a chunk server's answer that it has no replica of a chunk that may go on.
+#: Error code of a chunk server that has no usable replica of the chunk.
 NO_REPLICA = "no-replica"
 
 
 @record
 class Failed:
-    """Answer to a request or command: it cannot be carried out. ``final`` tells that trying again will not help.
+    """Answer to a request or command: it cannot be executed. ``final``: a retry will not help.
 
     ``code``: as in :class:`feitian_sim.pangu.master.namespace.NamespaceError`.
     """
@@ -362,7 +362,7 @@ class Holdings:
     lengths: Ints
     #: Chunks whose replica it had, and has no more.
     gone: Ints
-    #: The report covers so many changes of its replicas, the first of which it had reported before.
+    #: Number of replica changes that the report covers, including those reported before.
     changes: int
 
     @property
@@ -378,7 +378,7 @@ class HoldingsRead:
     drop: Ints
     #: The master's incarnation, by which a server notices a new one; 0 when the server must register first.
     incarnation: int
-    #: So many changes of the server's replicas need not be reported again.
+    #: Number of the server's replica changes that need not be reported again.
     changes: int = 0
 
 
@@ -433,9 +433,9 @@ class HeatReport:
 class ChangeMembership:
     """Operator to master: add these servers to the cell, drain them, or decommission them.
 
-    The order is carried out for all at once, so that none of them takes another's data. ``token`` names the order, so
-    that a retry of one that was carried out is not refused. ``again``: somebody else may have given it before, so it is
-    not refused either where it is being carried out. Answered by :class:`MembershipChanged`.
+    The command is applied to all at once, so that none of them takes another's data. ``token`` identifies the command, so
+    that a retry of one that was applied is not rejected. ``again``: another caller may have sent it before, so it is not
+    rejected for servers where it is already in effect. Answered by :class:`MembershipChanged`.
     """
 
     servers: tuple[int, ...]
@@ -451,8 +451,7 @@ class ChangeMembership:
 
 @record
 class MembershipChanged:
-    """Master to operator: the order is carried out, and durable, but not for the servers of ``refused`` (with
-    reasons)."""
+    """Master to operator: the command is applied and durable, except for ``refused`` (servers with reasons)."""
 
     refused: tuple[tuple[int, str], ...] = ()
 
@@ -483,7 +482,7 @@ class CloneChunk:
     version: int
     length_bytes: int
     source: int
-    #: Most that the transfer may take, bits per second; 0 for the rate of repairs.
+    #: Bandwidth limit of the transfer, bits per second; 0 for the rate of repairs.
     rate_bps: int = 0
     #: Whether it is the first half of a move: a replica elsewhere will be dropped after it.
     moving: bool = False

@@ -69,7 +69,7 @@ def latency_s(op: str, tables: Tables) -> Durations | None:
 
 
 def bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
-    """Bytes of succeeded operations over the time after the warm-up; 0 where operations were begun and none succeeded."""
+    """Bytes of successful operations over the time after the warm-up; 0 if some started and none succeeded."""
     span_s = tables.duration_s - tables.warmup_s
     if span_s <= 0 or not _were_begun(ops, tables):
         return None
@@ -83,9 +83,9 @@ def _were_begun(ops: tuple[str, ...], tables: Tables) -> bool:
 
 
 def span_bytes_per_s(ops: tuple[str, ...], tables: Tables) -> float | None:
-    """Bytes of succeeded operations over the time from the start of the first to the end of the last; 0 if none did.
+    """Bytes of successful operations over the time from the first start to the last end; 0 if none succeeded.
 
-    While an operation is open the work goes on: the time then runs until the end of the run.
+    If an operation is still open, the time runs until the end of the run.
     """
     done = tables.settled(_OPERATION, op=ops, ok=True)
     if not done or not len(done["time_s"]):
@@ -154,7 +154,7 @@ def _has_repairs(tables: Tables) -> bool:
 
 def detection_s(tables: Tables) -> Measured:
     """Seconds from each crash of a server's machine until the server is declared dead."""
-    # Of one instant, a restart counts first and a death last.
+    # At the same instant, a restart sorts first and a death last.
     kinds = {
         "hardware.machine_restarted": "machine",
         "hardware.machine_crashed": "machine",
@@ -185,7 +185,7 @@ def recovery_s(tables: Tables) -> Measured:
 
 
 def restored_s(tables: Tables) -> float | None:
-    """Seconds from the first detection of a loss to the end of the last repair; a lower bound while replicas lack."""
+    """Seconds from the first detected loss to the end of the last repair; a lower bound if replicas are missing."""
     losses = np.concatenate([tables.column(kind, "time_s") for kind in _LOSSES])
     if not len(losses):
         return AtLeast(0.0) if tables.last(_AT_RISK, "at_risk") else None
@@ -212,7 +212,7 @@ def repair_bytes_per_s(tables: Tables) -> Measured:
 
 
 def replicas_missing(tables: Tables) -> Measured:
-    """Replicas that chunks lack at the end, counted on the disks."""
+    """Missing replicas at the end, counted on the disks."""
     columns = tables.columns("pangu.redundancy")
     if not columns:
         return None
@@ -221,7 +221,7 @@ def replicas_missing(tables: Tables) -> Measured:
 
 
 def corruptions_unrepaired(tables: Tables) -> float:
-    """Corrupt replicas that were found and whose chunk lacks replicas at the end."""
+    """Corrupt replicas that were found and whose chunk is under-replicated at the end."""
     return float(len(tables.durations(None, "pangu.corruption_repaired") or ()))
 
 

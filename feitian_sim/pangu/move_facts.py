@@ -54,7 +54,7 @@ class ServerJoined(Fact):
 
 @fact("pangu.drain_started")
 class DrainStarted(Fact):
-    """The master began to drain a server (``goal`` drain or decommission) with so many replicas."""
+    """The master started to drain a server (``goal`` drain or decommission) that holds ``replicas`` replicas."""
 
     server: str
     goal: str
@@ -63,7 +63,7 @@ class DrainStarted(Fact):
 
 @fact("pangu.drain_blocked")
 class DrainBlocked(Fact):
-    """A drain cannot go on for now: so many replicas have no place to go, one of them for this reason."""
+    """A drain is blocked: ``replicas`` replicas have no target; ``reason`` is that of one of them."""
 
     server: str
     replicas: int
@@ -81,7 +81,7 @@ class ServerDrained(Fact):
 
 @fact("pangu.operation_refused")
 class OperationRefused(Fact):
-    """The master has refused an order of the operator for a server: it does not fit its mode, or is not permitted."""
+    """The master rejected an operator command for a server: invalid in its mode, or not permitted."""
 
     server: str
     action: str
@@ -90,7 +90,7 @@ class OperationRefused(Fact):
 
 @fact("pangu.balance", canonical=False)
 class Balance(Fact):
-    """Sampled: how full the living servers are that are in service, from what is on their working disks."""
+    """Sampled: disk use of the live servers in service, from what is on their working disks."""
 
     servers: int
     least: float
@@ -104,7 +104,7 @@ class Balance(Fact):
         """The balance of one or more servers."""
         found = used_bytes.astype(np.float64) / capacity_bytes
         mean = float(used_bytes.astype(np.float64).sum() / capacity_bytes.sum())
-        # One sort gives least, median and most, at a fifth of what numpy's three functions cost for a small cluster.
+        # One sort gives min, median and max, at a fifth of what numpy's three functions cost for a small cluster.
         ordered, count = np.sort(found), len(found)
         middle = (ordered.item((count - 1) // 2) + ordered.item(count // 2)) / 2
         return cls(count, ordered.item(0), middle, mean, ordered.item(-1), float(found.std()))

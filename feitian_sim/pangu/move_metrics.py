@@ -36,7 +36,7 @@ def balancing_s(tables: Tables) -> Measured:
 
 
 def servers_joining(tables: Tables) -> Measured:
-    """Machines that were off when they were ordered to be added, and whose chunk server has not registered since."""
+    """Machines that were off at the command to add them, and whose chunk server has not registered since."""
     if not tables.count("operations.ordered", action="add"):
         return None
     added = _latest(tables, "operations.ordered", "machine", action="add")
@@ -47,7 +47,7 @@ def servers_joining(tables: Tables) -> Measured:
 
 
 def drains_unfinished(tables: Tables) -> float:
-    """Drains that a master has begun and not ended, and those that no master has taken up."""
+    """Drains that a master has started and not ended, and those that no master has accepted yet."""
     waiting = tables.durations(None, "pangu.drained", "ordered")
     return float(tables.count("pangu.drain_started") - tables.count("pangu.drained") + len(waiting or ()))
 

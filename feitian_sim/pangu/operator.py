@@ -1,9 +1,9 @@
-"""The operator of a cell: tells the master which servers to add or to empty, and switches machines on and off.
+"""The operator of a cell: requests adding or draining servers, and switches machines on and off.
 
-It is a client of the master with a permission of its own. It sends its orders one after the other, so that none
-overtakes an earlier one, and each is sent until it is answered, whichever master is active by then. A machine is
-switched on when the master expects it. It is switched off only when the master has said that nothing on it is needed,
-and when clients that still remember its replicas have been told that it has none any more.
+It is a client of the master with a permission of its own. It sends its commands one at a time, so that they stay in
+order, and retries each until it is answered, whichever master is active by then. A machine is switched on when the master
+expects it. It is switched off only when the master has confirmed that nothing on it is needed, and clients with cached
+locations have learned that it holds no replicas.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from feitian_sim.runtime.order_queue import OrderQueue
 from feitian_sim.runtime.retry import send_until_answered
 
 OPERATOR_PORT = 7002
-#: An unfinished drain that was ordered and that no master has taken up.
+#: An unfinished drain that was requested and that no master has accepted yet.
 ORDERED = "ordered"
-#: A drain may take days. The master answers at its end, and is asked anew after so long without an answer.
+#: A drain may take days. The master answers at its end; the request is resent after this long without an answer.
 _AWAIT_NS = HOUR
 
 
@@ -49,15 +49,16 @@ class Operator:
         self._linger_ns = config.drain.linger
         self._given = 0
         self._orders = OrderQueue(endpoint.owner, self._retry_ns)
-        # Drains that no master has taken up yet, by order: their numbers among the unfinished operations.
+        # Drains that no master has accepted yet, by command: their numbers among the unfinished operations.
         self._ordered: dict[str, list[int]] = {}
-        # Servers that are to be switched off, each with the order that said so.
+        # Servers that are to be switched off, each with the token of its command.
         self._leaving: dict[int, str] = {}
 
     def order(self, machines: Sequence[Machine], action: Action, done: Callable[[Machine], object] | None = None) -> None:
-        """Have servers added, drained or decommissioned: all at once, so that none of them takes another's data.
+        """Add, drain or decommission servers: all at once, so that none of them takes another's data.
 
-        ``done(machine)``: a machine has been switched on, is empty, or has been switched off, or the order was refused.
+        ``done(machine)``: a machine has been switched on, is empty, or has been switched off, or the command was
+        rejected.
         """
         self._given += 1
         token = f"{self._endpoint.identity}~{self._given}"

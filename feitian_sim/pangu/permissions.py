@@ -1,8 +1,8 @@
 """Permissions of Pangu: what each message needs, on a path, on the chunks, or on the servers.
 
-Paths are resources of their own, so a capability can be for a directory. The number of a chunk does not tell its file:
-a client that may write files of the cell may write its chunks. Messages among servers and masters are for modules of
-the platform alone.
+Paths are resources of their own, so a capability can be for a directory. The number of a chunk does not identify its
+file: a client that may write files of the cell may write its chunks. Messages among servers and masters are for modules
+of the platform alone.
 """
 
 from __future__ import annotations

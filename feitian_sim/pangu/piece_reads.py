@@ -12,7 +12,7 @@ from feitian_sim.pangu.stripe_messages import StripePlace
 
 
 class PieceReads:
-    """Round of reads, by piece. ``on_done`` gets it when the last of them has ended, well or not."""
+    """A round of reads, by piece. It is passed to ``on_done`` when every read has succeeded or failed."""
 
     def __init__(
         self,

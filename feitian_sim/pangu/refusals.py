@@ -1,4 +1,4 @@
-"""Refusals among the answers of masters and chunk servers."""
+"""Error codes in the answers of masters and chunk servers."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.pangu.messages import CloneFailed, Failed
 
 
 def refusals_in(answer: object) -> tuple[str, ...]:
-    """The code of an answer that refuses a request, or the name of its class if it has no code."""
+    """The error code of an answer that rejects a request, or the name of its class if it has no code."""
     if isinstance(answer, Failed) and answer.code:
         return (answer.code,)
     refuses = isinstance(answer, (Failed, WriteRefused, AppendRefused, PullRefused, BlocksRefused, CloneFailed))

@@ -37,7 +37,7 @@ class StoredExtents(Sequence[Extent]):
         if self._count == len(self._extents):
             longer._extents, longer._begins, longer._checksums = self._extents, self._begins, self._checksums
         else:
-            # Another one has grown from this one.
+            # Another sequence has already extended the shared lists.
             longer._extents = self._extents[: self._count]
             longer._begins = self._begins[: self._count]
             longer._checksums = self._checksums[: self._count]
@@ -63,7 +63,7 @@ class StoredExtents(Sequence[Extent]):
         return damaged
 
     def part(self, begin_bytes: int, end_bytes: int) -> tuple[int, tuple[Extent, ...], bool]:
-        """The extents that begin in a part: where the first of them begins, the extents, and whether all are sound."""
+        """The extents that start in a byte range: the first one's offset, the extents, and whether all are intact."""
         first = bisect_left(self._begins, begin_bytes, 0, self._count)
         last = bisect_left(self._begins, end_bytes, first, self._count)
         found = tuple(self._extents[first:last])

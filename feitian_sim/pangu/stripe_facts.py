@@ -73,7 +73,7 @@ class Space(Fact):
 
 @fact("pangu.piece_dropped", canonical=False, detail=True)
 class PieceDropped(Fact):
-    """A server removes a good copy of a piece on the master's order. If it ``is_last``, ``missing`` pieces then lack."""
+    """A server drops a good copy of a piece on command. If it ``is_last``, ``missing`` pieces are then missing."""
 
     server: str
     chunk: int

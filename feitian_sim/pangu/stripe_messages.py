@@ -1,4 +1,4 @@
-"""Messages about stripes: where their pieces are, and the orders to code chunks and to rebuild a piece."""
+"""Messages about stripes: where their pieces are, and the commands to code chunks and to rebuild a piece."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.kernel import record
 from feitian_sim.pangu.content import Extent
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 
-#: In place of a chunk that a short stripe lacks, and of the server of a piece that is missing.
+#: Placeholder for a padding chunk of a short stripe, and for the server of a missing piece.
 NONE = -1
 _HEADER_BYTES = 256
 _BYTES_PER_PIECE = 32
@@ -18,7 +18,7 @@ _BYTES_PER_PIECE = 32
 class StripePlace:
     """Place of a stripe: for each piece its chunk, version, length and server.
 
-    A chunk that a short stripe lacks counts as zeros. It is never missing, and reading it costs nothing.
+    A padding chunk of a short stripe counts as zeros. It is never missing, and reading it costs nothing.
     """
 
     chunks: tuple[int, ...]
@@ -43,7 +43,7 @@ class StripePlace:
         return mask_of(piece for piece, server in enumerate(self.servers) if server in servers)
 
     def reads(self, code: Redundancy, piece: int, missing: int, order: Sequence[int] = ()) -> tuple[int, ...] | None:
-        """As :meth:`.Redundancy.reads`, without the chunks that a short stripe lacks; ``order`` may be a part."""
+        """As :meth:`.Redundancy.reads`, without the padding chunks of a short stripe; ``order`` may be partial."""
         if not order and NONE not in self.chunks:
             return code.reads(piece, missing)
         zeros = [one for one, chunk in enumerate(self.chunks) if chunk == NONE]
@@ -102,9 +102,9 @@ class StorePiece:
     length_bytes: int
     extents: tuple[Extent, ...]
     crc: int
-    #: Most that the transfer may take, bits per second.
+    #: Bandwidth limit of the transfer, bits per second.
     cap_bps: int
-    #: Epoch of the master that has ordered the stripe.
+    #: Epoch of the master that requested the stripe.
     epoch: int
 
     @property

@@ -1,5 +1,4 @@
-"""Metrics by which schemes of redundancy are compared, from their facts. They are measured where ``pangu.redundancy`` is
-set."""
+"""Metrics by which schemes of redundancy are compared; measured where ``pangu.redundancy`` is set."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""The suspect list: servers that did not answer lately, and are asked last or not at all.
+"""The suspect list: servers that did not answer lately, and are tried last or not at all.
 
-Without it every chunk that a client remembers on a dead server costs it a time-out of its own (HDFS-13571, dead nodes
-shared by the streams of one client).
+Without it every cached chunk location on a dead server costs a client a timeout of its own (HDFS-13571, dead nodes shared
+by the streams of one client).
 """
 
 from __future__ import annotations

@@ -35,7 +35,7 @@ class LeaseTaken(Fact):
 
 @fact("pangu.turn_given", canonical=False, detail=True)
 class TurnGiven(Fact):
-    """A primary has begun a write session."""
+    """A primary has started a write session."""
 
     server: str
     chunk: int
@@ -75,12 +75,12 @@ class ChunkClosed(Fact):
 
 @fact("pangu.record_chosen", canonical=False, detail=True)
 class RecordChosen(Fact):
-    """A master has taken in record number ``index`` of the log.
+    """A master has applied record number ``index`` of the log.
 
     ``op`` is create, directory, delete, rename, add, seal, blocks (a chunk is sealed whose blocks can be overwritten),
     abandon, raise, mode, truncate, snapshot, writer, finish, reserve or stripe. ``path``, ``other`` (the new path, the
-    mode, the writer, or the chunks of a stripe), ``chunk`` (or server) and ``number`` (length, version or count) are what
-    the record says.
+    mode, the writer, or the chunks of a stripe), ``chunk`` (or server) and ``number`` (length, version or count) are the
+    record's fields.
     """
 
     member: str
@@ -94,11 +94,11 @@ class RecordChosen(Fact):
 
 @fact("pangu.tree_told", canonical=False, detail=True)
 class TreeTold(Fact):
-    """A hash of the state that a master has after so many records.
+    """A hash of a master's state after ``records`` records.
 
     The XOR of the 64-bit BLAKE2b hashes of its lines: ``d PATH`` of each directory; ``f PATH CHUNK CHUNK...`` of each
-    file, with ``CHUNK:BYTES`` where a truncation has left the beginning of one; ``c CHUNK VERSION LENGTH`` of each chunk
-    of these files, once for each file that has it, the length -1 while it is open. The preloaded dataset is left out.
+    file, with ``CHUNK:BYTES`` where a truncation has left a prefix of one; ``c CHUNK VERSION LENGTH`` of each chunk of
+    these files, once for each file that has it, the length -1 while it is open. The preloaded dataset is left out.
     """
 
     member: str
@@ -109,7 +109,7 @@ class TreeTold(Fact):
 
 @fact("pangu.replica_dropped", canonical=False, detail=True)
 class ReplicaDropped(Fact):
-    """A server removes a replica on the master's order.
+    """A server removes a replica on the master's command.
 
     ``needed``: the chunk is part of a file, and sealed. ``good``: the replica was undamaged, whole and of the right
     version. ``others``: how many good replicas there are elsewhere, on disks that have not failed.
@@ -127,8 +127,8 @@ class DropOrdered(Fact):
     """The master of ``epoch`` has decided that a server drops its replica of a sealed chunk of this version and length.
 
     ``wanted``: the copies that the chunk should have. ``listed``: the servers that the master lists for it afterwards,
-    without those that it has declared dead. ``is_new``: the master refuses a copy that it has just ordered.
-    ``named``: of a random access file, the servers that took the version by the log; other replicas of it are stale.
+    without those that it has declared dead. ``is_new``: the master discards a copy that it has just requested. ``named``:
+    of a random access file, the servers that took the version by the log; other replicas of it are stale.
     """
 
     epoch: int
@@ -145,7 +145,7 @@ class DropOrdered(Fact):
 
 @fact("pangu.master_heard", canonical=False, detail=True)
 class MasterHeard(Fact):
-    """A server's own word has reached the master of ``epoch``: it has replicas of these chunks, or has lost them."""
+    """The master of ``epoch`` received a server's report: it has replicas of these chunks, or has lost them."""
 
     epoch: int
     server: str
@@ -252,10 +252,10 @@ class SpaceTold(Fact):
 
 @fact("pangu.clone_ordered", canonical=False, detail=True)
 class CloneOrdered(Fact):
-    """The master has ordered the repair of a replica.
+    """The master has sent the command to repair a replica.
 
-    Clones are counted with this one; ``most_...`` are the limits. ``instead``: a chunk with fewer copies that could
-    have been repaired from this source to this target in its place, -1 if there was none.
+    The counts include this clone; ``most_...`` are the limits. ``instead``: a chunk with fewer copies that could have
+    been repaired from this source to this target in its place, -1 if there was none.
     """
 
     epoch: int
@@ -288,7 +288,7 @@ class CloneStored(Fact):
 
 @fact("pangu.scrub_begun", canonical=False, detail=True)
 class ScrubBegun(Fact):
-    """A chunk server's process has begun to scrub its replicas, each once in a period."""
+    """A chunk server's process has started to scrub its replicas, each once in a period."""
 
     server: str
     every_ns: int
@@ -325,7 +325,7 @@ class BytesAcknowledged(Fact):
 class ChunkRead(Fact):
     """A client has read a chunk; ``content``: all that the replica holds.
 
-    If it has read records, they begin from ``offset_bytes`` on and before ``end_bytes`` (-1: to the end).
+    If it has read records, they start at or after ``offset_bytes`` and before ``end_bytes`` (-1: to the end).
     """
 
     client: str
@@ -367,8 +367,7 @@ def values_of(values: Iterable[bytes]) -> str:
 class BlocksSent(Fact):
     """A client is about to write these values into a random access file, from block ``first`` on.
 
-    ``holder`` is the client, with a number that tells what it has opened once from what it opens again. ``number`` counts
-    the writes since then.
+    ``holder`` is the client, with a number that distinguishes its opens. ``number`` counts the writes since that open.
     """
 
     holder: str
@@ -418,7 +417,7 @@ class BlocksOpened(Fact):
 
 @fact("pangu.drain_status", canonical=False, detail=True)
 class DrainStatus(Fact):
-    """At an inspection: the most servers that a chunk or a stripe needs, and how long an empty machine stays on."""
+    """At an inspection: the maximum number of servers of a chunk or stripe, and how long an empty machine stays on."""
 
     width: int
     linger_ns: int

@@ -70,7 +70,7 @@ class PanguCell:
         self._policy = self._rebalancer.placement(chosen)
         # A policy is prepared for groups of one width.
         self._stripe_policy = self._policy if config.code is None else self._policy.model_copy(deep=True)
-        # Machines that are switched off at the beginning, to be added later.
+        # Machines that are switched off at the start, to be added later.
         self._absent: tuple[int, ...] = ()
         self._dataset = datasets.EMPTY
         self._service_files = service_files
@@ -184,7 +184,7 @@ class PanguCell:
         """Address of the chunk server of a machine."""
         return self._addresses[server]
 
-    # The beginning
+    # Start-up
 
     def _preload(self) -> None:
         """Place the dataset and start every process."""
@@ -275,7 +275,7 @@ class PanguCell:
 
     @cached_property
     def operator(self) -> Operator:
-        """The operator's process on the first client machine; it begins with its first use: most cells need none."""
+        """The operator's process on the first client machine; started on first use, since most cells need none."""
         machine = self._datacenter.client_machines[0]
         owner = self._sim.owner("pangu.operator")
         return self.operator_at(self._kuafu.endpoint(owner, machine, OPERATOR_PORT, self._identities.operator()))
@@ -374,8 +374,7 @@ class ActiveMaster:
             core.heard(self._index[server], at_ns)
 
     def catch_up(self) -> None:
-        """Before a decision of the master: give it the disk use that elided heartbeats have reported since the last
-        time."""
+        """Before a decision of the master: apply the disk use that elided heartbeats have reported meanwhile."""
         core = self._masters.core
         if core is None or self._sim.now < self._due_ns:
             return

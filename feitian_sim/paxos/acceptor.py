@@ -95,7 +95,7 @@ class Acceptor:
         self._write(Base(0, members, NO_BALLOT, 0, (), voter=False))
 
     def rebase(self, snapshot: Snapshot) -> None:
-        """A durable snapshot holds everything up to its index: start the journal anew with the entries after it."""
+        """Restart the journal with the entries after a durable snapshot, which holds everything up to its index."""
         log = self.log
         log.cut(snapshot.index)
         after = log.accepted_from(snapshot.index + 1)
@@ -127,7 +127,7 @@ class Acceptor:
         if kept and not isinstance(kept[0], Base):
             self.voter = False
         if snapshot is not None and snapshot.index >= self.log.base:
-            # If the snapshot is ahead, the crash came after it was saved and before the journal was started anew.
+            # If the snapshot is ahead, the crash came after it was saved and before the journal was restarted.
             self.log.cut(snapshot.index)
             members = snapshot.members
         assert snapshot is not None or self.log.base == 0, "the log was cut at a snapshot that is not there"

@@ -1,9 +1,9 @@
-"""A campaign: a member tries to become the leader, first by a pre-vote, then by phase 1 of Paxos.
+"""A campaign (leader election): a member tries to become the leader, by a pre-vote and then Paxos phase 1.
 
-The pre-vote (Ongaro's thesis, 2014, sec. 9.6) asks whether the members would promise the ballot, and changes nothing
-there. So a member that can send but not receive repeats it for ever and deposes no leader. If a quorum agrees, the
-member asks for the promises. Each promise contains the values that its member has accepted. For each slot the new
-leader must take the value with the highest ballot.
+The pre-vote (Ongaro's thesis, 2014, sec. 9.6) checks whether the members would promise the ballot, and changes no state
+there. So a member that can send but not receive repeats it for ever and deposes no leader. If a quorum agrees, the member
+requests the promises. Each promise contains the values that its member has accepted. For each slot the new leader must
+take the value with the highest ballot.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class Campaign:
         return campaign
 
     def begin(self) -> None:
-        """Ask the other members whether they would promise the ballot."""
+        """Send the pre-vote to the other members."""
         context = self._context
         if context.has_quorum(self._granted):
             self._prepare()
@@ -77,7 +77,7 @@ class Campaign:
             context.send_durable(member, Prepare(self.ballot, self.first))
 
     def ask_again(self) -> None:
-        """The members have changed: ask those that have not promised."""
+        """After a membership change, resend the prepare to the members that have not promised."""
         for member in self._context.others:
             if not self.promised >> member & 1:
                 self._context.send(member, Prepare(self.ballot, self._context.acceptor.log.chosen + 1))

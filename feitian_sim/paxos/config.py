@@ -1,4 +1,4 @@
-"""Configuration of consensus: time-outs, batch sizes, snapshots."""
+"""Configuration of consensus: timeouts, batch sizes, snapshots."""
 
 from __future__ import annotations
 
@@ -87,9 +87,9 @@ class PaxosConfig(StrictModel):
 
     @property
     def drift_ppm(self) -> int:
-        """By how much every clock may go wrong, in parts per million, before a leader's lease could outlast a member's.
+        """Maximum clock drift, in parts per million, before a leader's lease could outlast a member's.
 
-        The leader's, ``lease - clock_error`` on a slow clock, must be over within ``lease`` on a fast one.
+        The leader's lease, ``lease - clock_error`` on a slow clock, must be over within ``lease`` on a fast one.
         """
         return 1_000_000 * self.clock_error // (2 * self.lease - self.clock_error)
 

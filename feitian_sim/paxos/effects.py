@@ -49,7 +49,7 @@ class Lost(NamedTuple):
 
 
 class Ready(NamedTuple):
-    """The read with this ticket may be answered from the present state machine."""
+    """The read with this ticket may be answered from the current state machine."""
 
     ticket: Any
 
@@ -68,7 +68,7 @@ class Deposed(NamedTuple):
 
 @record
 class TakeSnapshot:
-    """Save the present state machine, after slot ``index``, then call ``Replica.snapshot_saved``."""
+    """Snapshot the current state machine, after slot ``index``, then call ``Replica.snapshot_saved``."""
 
     index: int
     members: tuple[int, ...]
@@ -81,7 +81,7 @@ class Restore(NamedTuple):
 
 
 class Cut(NamedTuple):
-    """The records before number ``record`` of this incarnation can be dropped once that one is durable.
+    """Log compaction: drop this incarnation's records before number ``record`` once that record is durable.
 
     Records are counted from 1.
     """

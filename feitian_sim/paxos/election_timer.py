@@ -7,16 +7,16 @@ from feitian_sim.paxos.lease import FollowerLease
 
 
 class ElectionTimer:
-    """One member's election timer. The timeout is drawn anew for each election, so it differs between members."""
+    """One member's election timer. The timeout is redrawn for each election, so it differs between members."""
 
     __slots__ = ("_config", "due_ns", "follower_lease", "timeout_ns")
 
     def __init__(self, config: PaxosConfig, now_ns: int) -> None:
         self._config = config
         self.follower_lease = FollowerLease(config.lease, now_ns)
-        #: The present timeout.
+        #: The current timeout.
         self.timeout_ns = config.election_timeout
-        #: Time at which it starts an election, unless it hears from a leader before.
+        #: Time at which the member starts an election, unless a leader's message arrives first.
         self.due_ns = now_ns + self.timeout_ns
 
     def draw(self, uniform: float, now_ns: int) -> None:
@@ -31,7 +31,7 @@ class ElectionTimer:
         self.due_ns = at_ns + self.timeout_ns
 
     def extend(self, now_ns: int) -> None:
-        """A ballot was promised to another member: give that one time to be heard."""
+        """Extend the timer after a promise to another candidate, so that it has time to win."""
         self.due_ns = max(self.due_ns, now_ns + self.timeout_ns)
 
     def release(self, now_ns: int) -> None:

@@ -1,4 +1,4 @@
-"""The follower: a member's answers to candidates and to the leader."""
+"""The follower: a member's replies to candidates and to the leader."""
 
 from __future__ import annotations
 
@@ -21,10 +21,10 @@ from feitian_sim.paxos.role import Role
 
 
 class Follower:
-    """One member's answers.
+    """One member's handlers for messages from candidates and the leader.
 
-    A refusal waits until the promise on which it is based is durable. Otherwise a member with a hanging disk, which
-    promises itself one ballot after the other, would end every campaign of the others by its refusals.
+    A rejection waits until the promise on which it is based is durable. Otherwise a member with a hanging disk, which
+    promises itself one ballot after another, would end every campaign of the others by its rejections.
     """
 
     __slots__ = ("_context", "_learner", "_role")
@@ -37,7 +37,7 @@ class Follower:
     # Messages from candidates
 
     def pre_vote(self, sender: int, message: PreVote, now_ns: int) -> None:
-        """A candidate asks whether its ballot would be promised. Nothing changes here."""
+        """Handle a pre-vote: reply whether the candidate's ballot would be promised. No state changes."""
         context, log = self._context, self._context.acceptor.log
         bound = self._role.is_bound(sender, message.chosen, now_ns) or message.ballot < context.acceptor.promised
         granted = not bound and message.chosen >= log.base
@@ -49,7 +49,7 @@ class Follower:
             self._learner.give(sender, message.chosen + 1)
 
     def prepare(self, sender: int, message: Prepare, now_ns: int) -> None:
-        """A candidate asks for a promise."""
+        """Handle a candidate's request for a promise (phase 1)."""
         context, log = self._context, self._context.acceptor.log
         context.note_ballot(message.ballot)
         if self._role.is_bound(sender, message.first - 1, now_ns):
@@ -69,7 +69,7 @@ class Follower:
     # Messages from the leader
 
     def accept(self, sender: int, message: Accept, now_ns: int) -> None:
-        """The leader asks to accept values."""
+        """Handle the leader's request to accept values (phase 2)."""
         context, log, learner = self._context, self._context.acceptor.log, self._learner
         if not self._role.follow(sender, message.ballot, now_ns):
             context.send_durable(sender, Refused(message.ballot, context.acceptor.promised))

@@ -96,7 +96,7 @@ class Leadership:
         self.go_on(now_ns)
 
     def change_members(self, ticket: Any, members: tuple[int, ...], now_ns: int) -> str:
-        """Queue the addition or removal of one member. Returns the reason for a refusal, or an empty text."""
+        """Queue the addition or removal of one member. Returns the reason for a rejection, or an empty string."""
         context = self._context
         if not self.established:
             return "no entry of the leader's own ballot is chosen yet"
@@ -238,15 +238,14 @@ class Leadership:
         if not self._campaign.is_won:
             self._campaign.ask_again()
         for one in self._rounds:
-            # The pause grows each time: otherwise copies of slow messages would fill the network until nothing gets
-            # through.
+            # Exponential backoff: otherwise copies of slow messages would fill the network until nothing gets through.
             if now_ns - one.sent_ns >= context.config.retry << min(one.resent, _MOST_DOUBLINGS):
                 one.resent += 1
                 missing = tuple(member for member in context.others if not one.accepted >> member & 1)
                 self._send(one, missing, now_ns)
 
     def announce_chosen(self, now_ns: int) -> None:
-        """Tell the others soon which slots are chosen, unless a round in progress will do so."""
+        """Notify the others soon of the chosen slots, unless a round in progress will do so."""
         after_ns = self._context.config.announce_after
         if self._rounds:
             self.announce_due_ns = None
@@ -259,13 +258,13 @@ class Leadership:
     # Reading
 
     def read(self, ticket: Any, now_ns: int) -> None:
-        """Answer a read now if the lease allows it, else after a round that began now or later."""
+        """Answer a read now if the lease allows it, else after a round that starts now or later."""
         if self.reads.add(ticket, now_ns, established=self.established):
             self.beat(now_ns)
             self.release_reads(now_ns)
 
     def release_reads(self, now_ns: int) -> None:
-        """Answer the reads whose round a quorum has answered, and begin a round for later ones."""
+        """Answer the reads whose round a quorum has answered, and start a round for later ones."""
         if self.established and self.reads.release(now_ns):
             self.beat(now_ns)
 
@@ -282,7 +281,7 @@ class Leadership:
         if oldest is not None:
             sent_ns = oldest.sent_ns
         elif self.announce_due_ns is not None:
-            # Until then the others cannot say that they know what is chosen.
+            # Until then the others cannot acknowledge the chosen slots.
             sent_ns = self.announce_due_ns
         else:
             sent_ns = self._last_sent_ns

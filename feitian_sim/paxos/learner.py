@@ -1,4 +1,4 @@
-"""The learner: applies chosen entries in order, fetches those that this member lacks, and sends others what they lack.
+"""The learner: applies chosen entries in order, and handles catch-up of this member and of others.
 
 Entries that are cut from the log are sent as a snapshot. The log is cut at a snapshot only when that is durable,
 whichever member made it. While a snapshot is being installed, nothing else is applied.
@@ -61,7 +61,7 @@ class Learner:
             self._snapshot_due = _NEVER
             context.out.append(TakeSnapshot(slot, context.members))
 
-    # Entries that this member lacks
+    # Entries that this member is missing
 
     def catch_up(self, leader: int, chosen: int, now_ns: int) -> None:
         """The leader knows the log up to ``chosen``: fetch missing entries, at most once per retry interval."""
@@ -83,7 +83,7 @@ class Learner:
             context.send(sender, Fetch(log.chosen + 1))
 
     def install(self, snapshot: Snapshot) -> bool:
-        """Install another member's snapshot if it is ahead of this log. Returns whether that begins."""
+        """Install another member's snapshot if it is ahead of this log. Returns whether the install starts."""
         if snapshot.index <= self._context.acceptor.log.chosen or self.installing:
             return False
         self.installing = snapshot.index
@@ -106,7 +106,7 @@ class Learner:
         context.out.append(Cut(context.written))
         self._snapshot_due = snapshot.index + context.config.snapshot_every
 
-    # Entries that others lack
+    # Entries that others are missing
 
     def give(self, to: int, first: int) -> None:
         """Send another member the chosen entries from slot ``first`` on, or a snapshot."""

@@ -1,10 +1,10 @@
 """Leases: how long a leader may answer from its own state, because no other member can lead meanwhile.
 
-A member that hears from its leader helps no other candidate for the time of a lease, by its own clock, counted from
-when it *heard*. The leader counts from when it *sent*, which is earlier, and ends its lease earlier still by the bound
-on the error of clocks. So while it holds a lease, a quorum of members is bound to it (Gray and Cheriton, SOSP 1989;
-master leases of Chandra et al., "Paxos Made Live", PODC 2007, sec. 5.2). A restarted member does not know to which
-leader it was bound, and waits for a whole lease before it helps any candidate.
+A member that receives a message from its leader supports no other candidate for the lease duration, by its own clock,
+counted from *receipt*. The leader counts from when it *sent*, which is earlier, and ends its lease earlier still by the
+bound on clock error. So while it holds a lease, a quorum of members is bound to it (Gray and Cheriton, SOSP 1989; master
+leases of Chandra et al., "Paxos Made Live", PODC 2007, sec. 5.2). A restarted member does not know to which leader it was
+bound, and waits for a whole lease before it supports any candidate.
 """
 
 from __future__ import annotations
@@ -44,16 +44,16 @@ class LeaderLease:
 
 
 class FollowerLease:
-    """A member's side of the lease: until when it helps no other candidate."""
+    """A follower's side of the lease: the time until which it supports no other candidate."""
 
     __slots__ = ("_forgotten_until_ns", "_lease_ns", "bound_until_ns")
 
     def __init__(self, lease_ns: int, now_ns: int) -> None:
         self._lease_ns = lease_ns
-        # It may be bound to a leader from before its restart, which it does not know. No message can release it from
-        # that.
+        # The member may still be bound to an unknown leader from before its restart. No message can release it from that
+        # lease.
         self._forgotten_until_ns = now_ns + lease_ns
-        #: It helps no candidate before this time.
+        #: The member supports no candidate before this time.
         self.bound_until_ns = self._forgotten_until_ns
 
     def heard(self, at_ns: int) -> None:
@@ -65,5 +65,5 @@ class FollowerLease:
         self.bound_until_ns = max(now_ns, self._forgotten_until_ns)
 
     def is_free(self, now_ns: int) -> bool:
-        """Whether it may help a candidate."""
+        """Whether the member may support a candidate."""
         return now_ns >= self.bound_until_ns

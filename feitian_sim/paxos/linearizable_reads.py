@@ -1,6 +1,6 @@
 """Linearizable reads: answered at once under the leader's lease, else after a round of heartbeats.
 
-If a quorum has answered a round that began after the read, no other member led when the read was requested (Ongaro's
+If a quorum has answered a round that started after the read, no other member led when the read was requested (Ongaro's
 thesis, 2014, sec. 6.4). Reads that arrive while a round is in progress share the next one.
 """
 
@@ -24,18 +24,18 @@ class Reads:
         self._lease = lease
         # Pairs of request time and ticket, in order.
         self._waiting: deque[tuple[int, Any]] = deque()
-        # Time at which the last round began.
+        # Time at which the last round started.
         self._asked_ns = -(1 << 62)
 
     def __len__(self) -> int:
         return len(self._waiting)
 
     def asked(self, now_ns: int) -> None:
-        """A round begins."""
+        """Record the start of a heartbeat round."""
         self._asked_ns = now_ns
 
     def add(self, ticket: Any, now_ns: int, *, established: bool) -> bool:
-        """Answer a read now if the lease allows it, else queue it. Returns whether a round must begin for it."""
+        """Answer a read now if the lease allows it, else queue it. Returns whether a round must start for it."""
         if established and now_ns < self._lease.until_ns(self._context.members, now_ns):
             self._context.out.append(Ready(ticket))
             return False
@@ -43,7 +43,7 @@ class Reads:
         return len(self._waiting) == 1
 
     def release(self, now_ns: int) -> bool:
-        """Answer the reads whose round a quorum has answered. Returns whether a round must begin for the others."""
+        """Answer the reads whose round a quorum has answered. Returns whether a round must start for the others."""
         waiting = self._waiting
         if not waiting:
             return False

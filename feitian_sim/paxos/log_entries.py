@@ -38,7 +38,7 @@ NO_BALLOT = Ballot(0, -1)
 
 @record
 class Noop:
-    """Fills a hole or begins a leader's term. The state machine does not see it."""
+    """Fills a hole or starts a leader's term. The state machine does not see it."""
 
 
 @record
@@ -65,5 +65,5 @@ NOOP = Noop()
 
 
 def quorum_of(members: tuple[int, ...]) -> int:
-    """Size of a quorum: the smallest number such that any two sets of so many members have one in common."""
+    """Size of a majority quorum: the smallest size at which any two sets of members intersect."""
     return len(members) // 2 + 1

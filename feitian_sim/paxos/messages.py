@@ -42,7 +42,7 @@ class PreVoted(_Small):
 
 @record
 class Prepare(_Small):
-    """Phase 1a: asks for a promise of ``ballot`` and for the accepted entries from slot ``first`` on."""
+    """Phase 1a: requests a promise of ``ballot`` and the accepted entries from slot ``first`` on."""
 
     ballot: Ballot
     first: int
@@ -131,7 +131,7 @@ class Heartbeat(_Small):
 class HeartbeatSeen(_Small):
     """Answer to :class:`Heartbeat`: the sender knows the log up to ``chosen``.
 
-    With ``bound`` it also helps no other candidate for the time of a lease. A member that has lost its disk cannot
+    With ``bound`` it also supports no other candidate for the lease duration. A member that has lost its disk cannot
     promise that.
     """
 
@@ -143,7 +143,7 @@ class HeartbeatSeen(_Small):
 
 @record
 class Fetch(_Small):
-    """The sender lacks the chosen entries from slot ``first`` on."""
+    """Requests the chosen entries from slot ``first`` on, which the sender is missing."""
 
     first: int
 

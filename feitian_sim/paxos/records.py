@@ -54,7 +54,7 @@ class LearnedSlots:
 class Base:
     """New start of the journal after the snapshot of slot ``index``. With both, no earlier record is needed.
 
-    ``members``: the members after ``index``. A journal that does not begin with a base is the rest of a lost disk.
+    ``members``: the members after ``index``. A journal that does not start with a base is the remainder of a lost disk.
     ``voter`` is False if a disk was lost before: it may have held promises that are unknown now.
     """
 
@@ -77,8 +77,8 @@ Record = Promised | AcceptedSlots | LearnedSlots | Base
 def founding_record(members: tuple[int, ...], first_leader: int | None = None) -> Base:
     """First record of a member's journal, so that an empty journal means a lost disk. A newcomer knows no members.
 
-    With a ``first_leader`` the group begins in the term of that leader: all members have promised its ballot and know
-    its no-op.
+    With a ``first_leader`` the group starts in the term of that leader: all members have promised its ballot and know its
+    no-op.
     """
     if first_leader is None:
         return Base(0, members, NO_BALLOT, 0, ())

@@ -181,7 +181,7 @@ class Replica:
         return leadership.answer_due_ns if leadership is not None else None
 
     def announce(self, now_ns: int) -> list[Effect]:
-        """Tell the other members which slots are chosen."""
+        """Notify the other members of the chosen slots."""
         if self._role.leadership is not None:
             self._role.leadership.beat(now_ns)
         return self._taken()
@@ -192,7 +192,7 @@ class Replica:
         return self._role.leadership is None and due_ns is not None and due_ns <= now_ns
 
     def woken(self, now_ns: int, uniform: float) -> list[Effect]:
-        """Handle the passage of time. ``uniform`` in (0, 1) is used if an election begins."""
+        """Handle the passage of time. ``uniform`` in (0, 1) is used if an election starts."""
         leadership = self._role.leadership
         if leadership is not None:
             if leadership.has_lost_quorum(now_ns):
@@ -242,7 +242,7 @@ class Replica:
         return self._taken()
 
     def greet(self, newcomer: int, now_ns: int) -> list[Effect]:
-        """At the leader: send a heartbeat to one that is to become a member, so that it fetches the log."""
+        """At the leader: send a heartbeat to a joining member, so that it fetches the log."""
         if self._role.leadership is not None:
             self._role.leadership.send_heartbeats((newcomer,), now_ns)
         return self._taken()
@@ -254,7 +254,7 @@ class Replica:
         return self._role.leadership.matched.get(member, 0) if self._role.leadership is not None else 0
 
     def is_held_by(self, members: tuple[int, ...], now_ns: int) -> bool:
-        """At the leader: whether a quorum of these members has answered so lately that it would hold a lease."""
+        """At the leader: whether a quorum of these members has answered recently enough to grant a lease."""
         leadership = self._role.leadership
         return leadership is not None and now_ns < leadership.lease.until_ns(members, now_ns)
 
@@ -282,7 +282,7 @@ class Replica:
     # Messages
 
     def received(self, sender: int, message: Message, now_ns: int) -> list[Effect]:
-        """A message has arrived from a present or former member."""
+        """Handle a message from a current or former member."""
         self._handlers[message.__class__](sender, message, now_ns)
         return self._taken()
 
@@ -326,8 +326,8 @@ class Replica:
             and role.leadership.ballot == message.ballot
             and message.base > self._context.acceptor.log.chosen
         ):
-            # Members unknown at its election have gone on without it, so it can choose nothing. A late answer from a
-            # member that has since caught up with this leader does not mean that.
+            # Members unknown at this leader's election have advanced without it, so it can choose nothing. This does not
+            # follow from a late answer of a member that has since caught up with this leader.
             role.step_down(now_ns)
         if role.leadership is None:
             self._learner.catch_up(sender, message.base, now_ns)
@@ -394,7 +394,7 @@ class Replica:
     # Heartbeat elision
 
     def is_idle(self, listeners: Collection[int]) -> bool:
-        """Whether nothing is in progress except heartbeats, which only ``listeners`` hear."""
+        """Whether nothing is in progress except heartbeats, which only ``listeners`` receive."""
         role = self._role
         if role.leadership is not None:
             return role.leadership.is_idle(listeners)

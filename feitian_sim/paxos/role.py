@@ -130,7 +130,7 @@ class Role:
         return bool(context.members) and sender not in context.members and chosen <= context.acceptor.log.chosen
 
     def is_bound(self, sender: int, chosen: int, now_ns: int) -> bool:
-        """Whether it must not help ``sender`` to lead now."""
+        """Whether this member must not support ``sender`` as a candidate now."""
         context = self._context
         if not context.acceptor.voter or self.is_removed(sender, chosen):
             return True
@@ -149,7 +149,7 @@ class Role:
         self.timer.extend(now_ns)
 
     def follow(self, leader: int, ballot: Ballot, now_ns: int) -> bool:
-        """A message from a leader: returns whether to obey it. Obeying includes promising its ballot."""
+        """Handle a leader's message. Returns whether to follow that leader, which includes promising its ballot."""
         context = self._context
         context.note_ballot(ballot)
         assert leader == ballot.proposer, f"{leader} leads under {ballot}, which is another's"

@@ -26,7 +26,7 @@ class Round:
         self.record = record
         self.accepted = 0
         self.sent_ns = 0
-        #: Number of repetitions.
+        #: Number of retransmissions.
         self.resent = 0
 
 

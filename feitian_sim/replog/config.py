@@ -1,4 +1,4 @@
-"""The replicated log's part of the scenario: consensus, and what it costs processors."""
+"""The replicated log's part of the scenario: consensus settings and CPU costs."""
 
 from __future__ import annotations
 

@@ -59,7 +59,7 @@ class DurabilityTrace:
             self._emit(self._waiting.popleft())
 
     def read(self, on_ready: Callable[[], object]) -> Callable[[], None]:
-        """Wrap the callback of a read that begins now, so that a fact is emitted when the read is allowed."""
+        """Wrap the callback of a read that starts now, so that a fact is emitted when the read is allowed."""
         asked_ns = self._sim.now
 
         def ready() -> None:
@@ -69,7 +69,7 @@ class DurabilityTrace:
         return ready
 
     def found_again(self, acceptor: Acceptor) -> None:
-        """A restart has read its journal. It may hold records whose sync the previous process did not see end."""
+        """Emit the journal's content after a restart. It may hold records whose sync was never acknowledged."""
         self._promised(acceptor.promised)
         for slot, entry in acceptor.log.accepted_from(acceptor.log.base + 1):
             ballot, text = entry.ballot, self._texts.of(entry.value)

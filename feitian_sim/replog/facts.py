@@ -127,7 +127,7 @@ class BatchDurable(Fact):
 
 @fact("replog.read_allowed", canonical=False, detail=True)
 class ReadAllowed(Fact):
-    """A member's state was confirmed as the newest, for a read that began at ``asked_ns``."""
+    """A member's state was confirmed as the newest, for a read that started at ``asked_ns``."""
 
     group: str
     member: int

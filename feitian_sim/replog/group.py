@@ -22,7 +22,7 @@ class Group:
 
     def __init__(self, name: str, addresses: dict[int, str], first_leader: int | None = None) -> None:
         self.name = name
-        #: The address of every member and newcomer there ever was. A member's number in the log stands for both.
+        #: The address of every past or current member and newcomer. The log refers to a member by its number only.
         self.addresses = dict(sorted(addresses.items()))
         #: The initial members, ascending.
         self.members = tuple(self.addresses)

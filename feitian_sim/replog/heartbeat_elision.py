@@ -3,12 +3,12 @@
 A heartbeat that cannot be missed has only two effects: it renews the leader's lease, and it restarts the followers'
 election timers. Heartbeats are elided while every running member is reachable over paths without faults, follows the
 leader, and knows everything that the leader knows. As soon as anything changes (a member dies or boots, a path fails or
-degrades), each member gets the time of its last elided heartbeat, and heartbeats are sent again. Members that are down
-or completely out of reach would hear nothing in either case. They do not prevent elision until another member hears
-from them.
+degrades), each member gets the time of its last elided heartbeat, and heartbeats are sent again. Members that are down or
+completely unreachable would receive nothing in either case. They do not prevent elision until another member receives a
+message from them.
 
-What this ignores: the load of the heartbeats, and their latency of some ten microseconds, by which times of detection
-may differ.
+What this ignores: the load of the heartbeats, and their latency of some ten microseconds, by which detection times may
+differ.
 """
 
 from __future__ import annotations
@@ -42,11 +42,11 @@ class HeartbeatElision:
 
     @property
     def numbers(self) -> tuple[int, ...]:
-        """The members that would hear the elided heartbeats."""
+        """The members that would receive the elided heartbeats."""
         return tuple(one.me for one in self._listeners)
 
     def reaches(self, one: ReplicatedLog | None) -> bool:
-        """Whether a member would hear the elided heartbeats."""
+        """Whether a member would receive the elided heartbeats."""
         return one in self._listeners
 
     def begin(self, leader: ReplicatedLog) -> bool:
@@ -78,7 +78,7 @@ class HeartbeatElision:
         )
 
     def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
-        """The running members that hear every heartbeat. None if a member hears only some, or hears but is not heard."""
+        """The running members that receive every heartbeat. None if a member's path is lossy or works one way only."""
         found: list[ReplicatedLog] = []
         if leader.is_paused:
             return None
@@ -87,7 +87,7 @@ class HeartbeatElision:
             if one is None or not one.machine.up:
                 continue
             if not one.machine.clock.is_true:
-                # If a clock is wrong, the time at which its member would have heard a heartbeat is unknown.
+                # If a clock is wrong, the time at which its member would have received a heartbeat is unknown.
                 return None
             if one is leader:
                 found.append(one)
@@ -109,7 +109,7 @@ class HeartbeatElision:
         return now_ns - (now_ns - self._since_ns) % self._heartbeat_ns
 
     def end(self) -> tuple[ReplicatedLog, ...]:
-        """Stop eliding. Returns the members that would have heard the heartbeats."""
+        """Stop eliding. Returns the members that would have received the heartbeats."""
         listeners, self._listeners = self._listeners, ()
         if listeners:
             self._group.eliding -= 1

@@ -1,7 +1,7 @@
 """Invariants of every replicated log: agreement, promises, prefixes, durability, membership.
 
-Judged by the facts of what members apply and what their disks hold durably. The rules are written independently of the
-protocol's code, after Lamport ("Paxos made simple", 2001).
+Evaluated on the facts about what members apply and what their disks hold durably. The rules are written independently of
+the protocol's code, after Lamport ("Paxos made simple", 2001).
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ class Agreement(Invariant):
 
 
 class PromisesAreKept(Invariant):
-    """NW2: across restarts too, unless the disk was lost."""
+    """NW2: promises are kept, also across restarts, unless the disk was lost."""
 
     id = "NW2"
     name = "replog.monotonic-ballots"
@@ -87,7 +87,7 @@ class PromisesAreKept(Invariant):
 
 
 class LogsSurviveRestarts(Invariant):
-    """NW2R: such a loss breaks agreement only if the others that have the value are away at the next election."""
+    """NW2R: accepted slots survive restarts. A loss breaks agreement only if the other holders miss an election."""
 
     id = "NW2R"
     name = "replog.log-survives-restart"
@@ -229,7 +229,7 @@ class AppliedPrefix(Invariant):
 
 
 class AcknowledgedIsDurable(KnowsMembers):
-    """NW5: judged by what the disks hold at the instant of the answer. A disk that was lost meanwhile still counts."""
+    """NW5: checked against the disks at the time of the reply. A disk that was lost meanwhile still counts."""
 
     id = "NW5"
     name = "replog.acknowledged-writes-durable"
@@ -291,10 +291,10 @@ Ballot = tuple[str, int, int]
 
 
 class PromisedBeforeUsed(KnowsMembers):
-    """NW2b: phase 1 of Paxos ends before phase 2 begins (Lamport, "Paxos made simple", 2001).
+    """NW2b: phase 1 of Paxos ends before phase 2 starts (Lamport, "Paxos made simple", 2001).
 
-    A promise that is not durable does harm only if its member dies at that moment and two leaders meet afterwards. That a
-    ballot is used too early can be seen at once, on the disks.
+    A promise that is not durable does harm only if its member dies at that moment and two leaders meet afterwards.
+    Premature use of a ballot, however, is visible at once on the disks.
     """
 
     id = "NW2b"
@@ -336,7 +336,7 @@ class PromisedBeforeUsed(KnowsMembers):
 
     @staticmethod
     def _founds(ballot: Ballot) -> bool:
-        """Whether it is the ballot of a group's first leader, which all members have promised before the run begins."""
+        """Whether it is the ballot of a group's first leader, which all members have promised before the run starts."""
         return ballot[1] == 1
 
 

@@ -16,10 +16,10 @@ def next_members(
     has_learned: bool,
     is_held_by: Callable[[tuple[int, ...]], bool],
 ) -> tuple[tuple[int, ...] | None, str]:
-    """The members to change to now, or None; and what the replacement waits for, empty when it is done.
+    """The next membership, or None; and what the replacement waits for, empty when it is done.
 
     ``has_learned``: whether the newcomer knows the log; ``is_held_by(members)``: whether a majority of these has answered
-    lately.
+    recently.
     """
     if joining in members and leaving not in members:
         return None, ""

@@ -1,9 +1,9 @@
-"""One member of a replicated log on its machine: carries out the effects of its replica (:mod:`feitian_sim.paxos`).
+"""One member of a replicated log on its machine: executes the effects of its replica (:mod:`feitian_sim.paxos`).
 
-Messages go through Kuafu, and records to a journal on a disk. A message that depends on a record leaves when that
-record is durable. Each command costs processor time at the leader before it is proposed, and at the other members
-before it is accepted. A restart reads the snapshot and the journal from the disk, and spends time on each command,
-before the member takes part again.
+Messages go through Kuafu, and records to a journal on a disk. A message that depends on a record leaves when that record
+is durable. Each command costs CPU time at the leader before it is proposed, and at the other members before it is
+accepted. A restart reads the snapshot and the journal from the disk, and spends time on each command, before the member
+takes part again.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ from feitian_sim.replog.vacancy import Vacancy
 
 #: Permission to send members' messages. The group itself checks that the sender is one of its members.
 _MEMBERS = Need("call", "replog://cell/members")
-#: Error of a member that still reads its log.
+#: Error of a member that is still recovering its log.
 RECOVERING = "this member reads its log"
 
 
@@ -144,7 +144,7 @@ class ReplicatedLog:
         self._answer_timer: Timer | None = None
         self._elections = sim.stream("replog", f"{group.name}/{me}", "election")
         self._elision = HeartbeatElision(group, datacenter.network, config.heartbeat)
-        #: Whether it takes part. Until then it reads its log.
+        #: Whether the member takes part in the group. False while it recovers its log.
         self.ready = False
         self._cpu = self.machine.cpu
         self._proposals: deque[tuple[Any, Any, int]] = deque()
@@ -155,7 +155,7 @@ class ReplicatedLog:
         self._held: list[Send] = []
         # The latest newcomer, and the slot up to which it must know the log before it becomes a member.
         self._newcomer = (-1, 0)
-        # The effects that are being carried out now.
+        # The effects that are being executed now.
         self._effects: list[Effect] | None = None
         self._store = StableStore(sim, owner, disk, f"{group.name}/{me}", self._durable, self._synced)
         if group.vacancy is None:
@@ -245,7 +245,7 @@ class ReplicatedLog:
 
     @property
     def is_up_to_date(self) -> bool:
-        """Whether it has read its log, and has heard from a leader since. One that is no member yet hears from none."""
+        """Whether it has recovered its log and knows a leader. A newcomer that is no member yet needs no leader."""
         return self.ready and (self.replica.leader is not None or self.me not in self.replica.members)
 
     @property
@@ -255,7 +255,7 @@ class ReplicatedLog:
 
     @property
     def epoch(self) -> int:
-        """Number of the present leader, which grows with every leader: a fencing token."""
+        """Number of the current leader, which grows with every leader: a fencing token."""
         return self.replica.ballot.number
 
     @property
@@ -310,7 +310,7 @@ class ReplicatedLog:
         self._resume_heartbeats()
 
     def replace_member(self, leaving: int | None, joining: int | None) -> str:
-        """At the leader: go one step further in replacing a member. Returns what that waits for; empty: it is done."""
+        """At the leader: advance a member replacement by one step. Returns what it waits for; empty when done."""
         self._count_elided_heartbeats()
         now_ns, replica = self._clock.monotonic_ns, self.replica
         if joining is not None and self._newcomer[0] != joining:
@@ -376,7 +376,7 @@ class ReplicatedLog:
 
     def _carry_out(self, effects: list[Effect]) -> None:
         if self._effects is not None:
-            # A callback has caused further effects. They come after the present ones: otherwise a read would see only a
+            # A callback has caused further effects. They come after the current ones: otherwise a read would see only a
             # part of what the replica has chosen.
             self._effects += effects
             return
@@ -491,7 +491,7 @@ class ReplicatedLog:
         self._timer = self._clock.timer(self._owner, due_ns, self._woken)
 
     def _arm_announcement(self) -> None:
-        """Set the timer for telling the others what was chosen, which no elided heartbeat does."""
+        """Set the timer for announcing the chosen slots to the others, which elided heartbeats do not do."""
         due_ns = self.replica.announce_due_ns
         if due_ns is not None and (self._timer is None or not self._timer.active):
             self._timer_due_ns = due_ns
@@ -500,7 +500,7 @@ class ReplicatedLog:
     def _announce(self) -> None:
         self._timer = None
         due_ns, now_ns = self.replica.announce_due_ns, self._clock.monotonic_ns
-        # A later command may have told the others, and be due itself only later.
+        # A later command may have announced the chosen slots, and its own announcement may be due only later.
         if due_ns is not None and due_ns <= now_ns:
             self._carry_out(self.replica.announce(now_ns))
         else:
@@ -529,7 +529,7 @@ class ReplicatedLog:
             self._arm_answer_timer()
 
     def _clock_changed(self) -> None:
-        """The machine's clock was changed: set the timers anew."""
+        """The machine's clock was changed: reset the timers."""
         for timer in (self._timer, self._answer_timer):
             if timer is not None:
                 timer.cancel()
@@ -560,11 +560,11 @@ class ReplicatedLog:
         return self._group.running.get(number) if number is not None else None
 
     def elides_for(self, one: ReplicatedLog) -> bool:
-        """Whether this leader elides heartbeats that the other member would hear."""
+        """Whether this leader elides heartbeats that the other member would receive."""
         return self._elision.is_active and self._elision.reaches(one)
 
     def _resume_leader_heartbeats(self, sender: int = -1) -> None:
-        """Have the leader send heartbeats again before a message from a ``sender`` that does not hear them is handled.
+        """Resume the leader's heartbeats before handling a message from a ``sender`` that they do not reach.
 
         A candidate that the leader does not reach may reach this member, which is bound to its leader by elided
         heartbeats. Those must be counted first.

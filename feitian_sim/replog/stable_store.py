@@ -93,11 +93,11 @@ class StableStore:
         return self._journal.records(), self.snapshot
 
     def sync_kept(self, callback: Callable[..., object], *args: Any) -> None:
-        """Make durable what a restart has found, then call ``callback(*args)``."""
+        """Sync the records found at a restart, then call ``callback(*args)``."""
         self._journal.sync(self._owner, callback, *args)
 
     def write(self, record: Record) -> None:
-        """Append a record, which :meth:`sync` makes durable. If the disk refuses it, the process ends."""
+        """Append a record, which :meth:`sync` makes durable. If the disk rejects it, the process ends."""
         try:
             self._journal.append(record, record.size_bytes, self._owner)
         except DiskRefusal:

@@ -1,4 +1,4 @@
-"""A vacancy: the time from the loss of a leader until a leader works again, measured while it lasts."""
+"""Leaderless time (a vacancy): from the loss of a leader until a leader works again, measured while it lasts."""
 
 from __future__ import annotations
 

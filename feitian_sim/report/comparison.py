@@ -51,7 +51,7 @@ Part = Mapping[str, Any]
 _PANELS = 4
 #: Values of metrics that are the time for which a client waits.
 _LATENCY = re.compile(r"(latency|response|statement|completion)_s\.\w+$")
-#: The most variants for which latencies are drawn over time: each has two lines.
+#: Maximum number of variants for which latencies are drawn over time: each has two lines.
 _FEW_VARIANTS = 3
 #: Facts about the operations of tenants, and how many kinds of them are shown.
 _TENANTS = ("ots.operation", "oss.operation")
@@ -113,7 +113,7 @@ class Compared:
         return bool(row and row["variants"][label]["at_least"])
 
     def variant(self, label: str) -> Evidence:
-        """The runs of a variant, as of an experiment of its own."""
+        """The runs of a variant, treated as a separate experiment."""
         plan = json.loads((self.folder / "plan.json").read_text(encoding="utf-8"))
         return _Variant(self.folder, plan["points"][self.labels.index(label)]["axes"])
 
@@ -131,7 +131,7 @@ class _Variant(Evidence):
     """The runs of one variant."""
 
     def __init__(self, folder: Path, axes: Mapping[str, str]) -> None:
-        # Not as for a run: the figures are drawn before the manifest and the summary are written.
+        # The base constructor is skipped: the figures are drawn before the manifest and the summary are written.
         self.folder = folder
         self._axes = axes
 
@@ -202,7 +202,7 @@ def _costs(compared: Compared, row: Part) -> dict[str, float]:
 
 
 def pareto_optimal(compared: Compared, across: Part, up: Part) -> list[str]:
-    """The variants that no other dominates in two metrics, among those that meet the expectations and are no bounds."""
+    """The Pareto-optimal variants in two metrics, among those that meet the expectations and are not mere bounds."""
     xs, ys = _costs(compared, across), _costs(compared, up)
     eligible = [label for label in across["eligible"] if label in up["eligible"] and label in xs and label in ys]
     points = {label: (xs[label], ys[label]) for label in eligible}
@@ -409,7 +409,7 @@ def _burst_series(runs: Sequence[Mapping[str, Any]]) -> Series:
 
 
 def latency_curves(compared: Compared) -> Drawing | Omitted:
-    """The median and the 99th percentile of what users of online services wait for, over time, for each variant."""
+    """The median and the 99th percentile of the latency of online services, over time, for each variant."""
     variants = {label: one for label in compared.labels if (one := compared.variant(label)).runs}
     if not 0 < len(variants) <= _FEW_VARIANTS:
         return Omitted(f"one to {_FEW_VARIANTS} variants are shown, not {len(variants)}")
@@ -421,7 +421,7 @@ def latency_curves(compared: Compared) -> Drawing | Omitted:
         op: {label: percentile_curves(one.runs, took, windows) for label, one in variants.items()}
         for op, took in online.items()
     }
-    # What is done only once, as writing the files that a load reads, makes no line.
+    # An operation that occurs only once, such as writing the files that a load reads, gets no line.
     shown = {op: curves for op, curves in shown.items() if any(_has_line(found) for found in curves.values())}
     if not shown:
         return Omitted("too few operations of online services for a percentile")

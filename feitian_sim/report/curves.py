@@ -1,4 +1,4 @@
-"""Curves: the numbers of a run over time, for the plots of the console and the counters of a trace."""
+"""Curves: the time series of a run, for the plots of the console and the counters of a trace."""
 
 from __future__ import annotations
 
@@ -16,14 +16,14 @@ from feitian_sim.report.machine_views import STATES, Changes, states
 from feitian_sim.report.series import Floats
 from feitian_sim.report.stored_run import NotRecorded, StoredRun, failed
 
-#: Windows into which a run is cut for rates and latencies: as many as give each this number of requests, within limits.
+#: Target number of requests per window for rates and latencies, and the limits on the number of windows.
 _WINDOW_REQUESTS = 20
 _WINDOWS_LEAST, _WINDOWS_MOST = 60, 240
-#: Most points of a curve. Of more, each window keeps its highest value.
+#: Maximum number of points of a curve. A longer curve is downsampled to the maximum of each window.
 _POINTS_MOST = 1200
 _SHORT_CHUNKS, _SHORT_STRIPES = "Chunks that lack replicas", "Stripes and chunks that lack pieces"
 _FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Slowest request")
-#: Requests to a processor. Their facts do not name a load.
+#: Requests to a CPU. Their facts do not name a load.
 _PLAIN_REQUEST = "hardware.request"
 
 
@@ -153,7 +153,7 @@ def _storage(run: StoredRun) -> Iterator[Curves]:
 
 
 def unseen_repairs_ratio(run: StoredRun) -> float:
-    """The share of the repaired chunks that were restored while the last sample said that no chunk lacks anything."""
+    """The share of repaired chunks that were restored while the last sample showed no under-replicated chunk."""
     try:
         at_s, missing, chunks = run.columns("pangu.redundancy", "time_s", "missing", "chunks")
         end_s, repaired = run.columns("pangu.repair", "time_s", "chunks")

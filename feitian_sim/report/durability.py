@@ -1,4 +1,4 @@
-"""Figures and page of a study of durability, from its ``durability.json``: the Pareto picture, and the three methods."""
+"""Figures and page of a durability study, from its ``durability.json``: Pareto front and the three methods."""
 
 from __future__ import annotations
 
@@ -110,7 +110,7 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
 
 
 def methods(document: Part) -> Drawing | Omitted:
-    """The expected loss by each method that was not refused, as a multiple of the answer."""
+    """The expected loss by each applicable method, as a multiple of the answer."""
     lost = "durability.lost_bytes"
     variants = [one for one in document["variants"] if (one["figures"].get(lost) or {}).get("value")]
     if not any(sum(bool(found["figures"]) for found in one["methods"].values()) > 1 for one in variants):

@@ -1,6 +1,6 @@
 """Builder of a figure, which records every number that it draws.
 
-A figure asks its :class:`Sheet` for panels and draws series through them. The sheet keeps the same arrays as rows, so
+A figure gets panels from its :class:`Sheet` and draws series through them. The builder keeps the same arrays as rows, so
 the CSV file beside a figure has exactly the figure's data. Fault windows, phases and the legend are drawn here, in the
 same way in every figure over time.
 """
@@ -109,7 +109,7 @@ class Panel:
         self.sheet, self.axes, self.name = sheet, axes, name
         self.x_scale, self.y_scale = x_scale, y_scale
         self.entries: dict[str, Artist] = {}
-        #: The fewest series for a legend: a single series is explained by the label of its axis.
+        #: Minimum number of series for a legend: a single series is explained by the label of its axis.
         self.least_named = 2
         axes.set_ylabel(f"{y_label}{sheet.label_break}({y_scale.unit})" if y_scale.unit else y_label)
         axes.yaxis.set_major_locator(MaxNLocator(nbins=5, steps=[1, 2, 2.5, 5, 10], integer=not y_scale.unit))
@@ -175,7 +175,7 @@ class Panel:
                 line.set_clip_on(False)
 
     def legend(self, lift_points: float) -> int:
-        """Draw the legend so far above the panel; returns the number of its rows."""
+        """Draw the legend ``lift_points`` above the panel; returns the number of its rows."""
         above = self.sheet.panels[self.sheet.panels.index(self) - 1] if self is not self.sheet.panels[0] else None
         if len(self.entries) < self.least_named or (above is not None and above.entries.keys() == self.entries.keys()):
             return 0
@@ -284,7 +284,7 @@ class Sheet:
 
 
 def fitting_columns(entries: Mapping[str, Artist], width_in: float) -> int:
-    """The most columns (up to 5) in which a legend of these entries is not wider than ``width_in``.
+    """The maximum number of columns (up to 5) in which a legend of these entries fits into ``width_in``.
 
     The order is that of the legend: down the first column, then down the next. Each column is as wide as its longest
     label.

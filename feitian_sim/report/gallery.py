@@ -12,7 +12,7 @@ from feitian_sim.report.figures import FIGURES, SUBJECTS
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.style import COLUMN_IN, DRAWN
 
-#: A subsystem that the scenario asks about gets this many figures in for each one of any other.
+#: A subsystem that the scenario focuses on gets this many figures for each figure of any other subsystem.
 _HEAD_START = 2
 
 
@@ -41,9 +41,9 @@ def gallery(evidence: Evidence, width_in: float = COLUMN_IN, twin: bool = True) 
 
 
 def by_relevance(drawings: Sequence[Drawing], evidence: Evidence) -> list[Drawing]:
-    """The drawings, most relevant first: the incident by layer, then the subsystems that the scenario asks about.
+    """The drawings, most relevant first: the incident by layer, then the subsystems that the scenario focuses on.
 
-    Those are the ones that ``show:`` and ``expect:`` name. Subsystems take turns, so that one does not fill the page.
+    Those are the ones that ``show:`` and ``expect:`` name. Subsystems alternate, so that none fills the page.
     """
     names = (*(evidence.scenario.get("show") or ()), *(expectation.text for expectation in evidence.expectations))
     focus = {"faults", *(part_of(name.strip()) for name in names)}

@@ -182,7 +182,7 @@ def _outcome(rollout: RolloutHistory) -> str:
 
 
 def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
-    """The batches by which a role gets a version."""
+    """The table row for the batches that roll out one version to a role."""
     first, got_s = batches[0], [one.got_s for one in batches if one.got_s is not None]
     passed = sum(one.verdict == "go" for one in batches)
     against = [f"{one.verdict}: {one.found}" for one in batches if one.verdict not in ("", "go")]

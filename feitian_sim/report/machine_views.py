@@ -1,6 +1,6 @@
 """Machine views: a quantity of each machine over time, by which the console colours the racks.
 
-A view is a list of changes. So its size follows what happened, and not machines times samples.
+A view is a list of changes, so its size grows with the number of changes, not with machines times samples.
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ from feitian_sim.report.stored_run import NotRecorded, StoredRun, natural_order
 Ints = npt.NDArray[np.int64]
 #: The setting that samples single machines.
 SAMPLE_OPTION = """--set 'cluster.sample_machines=["*"]'"""
-#: The value of a machine of which a view knows nothing.
+#: The value of a machine for which a view has no data.
 UNKNOWN = -1
-#: Shares are whole numbers of this part of one: hundredths of a percent.
+#: Shares are stored as integers in hundredths of a percent.
 _WHOLE = 10_000
 
 
@@ -46,7 +46,7 @@ STATES = (
     Category("out of service", "empty", "–"),
 )
 _UNDER_FAULT, _DISK_FAILED, _CUT_OFF, _DOWN, _OFF = range(1, len(STATES))
-#: Faults whose effect the hardware tells by facts of its own.
+#: Faults whose effect is reported by the hardware's own facts.
 _TOLD_BY_HARDWARE = ("machine-crash", "machine-loss", "rack-power-loss", "disk-fail", "switch-loss")
 _VERSION_TONES = (("blue", "●"), ("green", "■"), ("purple", "▲"), ("sky", "◆"))
 
@@ -61,7 +61,7 @@ class Changes(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class View:
-    """A view, with its changes for each choice that it offers; without any if the run lacks its facts."""
+    """A view, with its changes for each choice that it offers; no choices if the run did not record its facts."""
 
     id: str
     title: str
@@ -71,12 +71,12 @@ class View:
     categories: Sequence[Category] = ()
     #: ``%`` for hundredths of a percent, else what is counted.
     unit: str = ""
-    #: What the run lacks for this view, and what records it.
+    #: Which data the run is missing for this view, and how to record it.
     note: str = ""
 
 
 def changes_of(places: npt.ArrayLike, times_s: npt.ArrayLike, values: npt.ArrayLike) -> Changes:
-    """Sort values by machine and time, and keep those that change something. Of several at one instant the last holds."""
+    """Sort values by machine and time, and keep only the changes. At equal times the last value wins."""
     at, when_s, what = np.asarray(places, np.int64), np.asarray(times_s, np.float64), np.asarray(values, np.int64)
     order = np.lexsort((when_s, at))
     order = order[(np.diff(at[order], append=-1) != 0) | (np.diff(when_s[order], append=inf) != 0)]
@@ -101,8 +101,8 @@ def views_of(run: StoredRun) -> list[View]:
 
 
 def states(run: StoredRun) -> Changes:
-    """The state of each machine, as a place in :data:`STATES`."""
-    # By machine and state: the names of what holds it there, such as failed disks.
+    """The state of each machine, as an index into :data:`STATES`."""
+    # By machine and state: the names of the causes of that state, such as failed disks.
     reasons: dict[int, dict[int, set[str]]] = {}
     rows = [(place, 0.0, 0) for place in run.machines.values()]
     for time_s, name, state, reason, begins in sorted(_state_events(run), key=lambda event: event[0]):
@@ -120,7 +120,7 @@ def _state_events(run: StoredRun) -> Iterator[tuple[float, str, int, str, bool]]
         (_DISK_FAILED, "disk", "hardware.disk_failed", "hardware.disk_replaced"),
         (_CUT_OFF, "switch", "hardware.switch_lost", "hardware.switch_restored"),
     ):
-        # Beginnings and ends of one thing take turns, also at one instant.
+        # The starts and ends for one component alternate, even at equal times.
         turns: list[tuple[float, int, bool, str]] = []
         for kind in (begun, ended):
             seen: Counter[str] = Counter()

@@ -1,11 +1,11 @@
 """Export of a run as a Perfetto trace (https://perfetto.dev/docs/reference/synthetic-track-event), for ui.perfetto.dev.
 
-Each machine is a process of the trace, with a track for each of its simulated processes, for its facts, and for each
-of its counters. A call is a slice at its caller and one at its server, joined by a flow. Three more groups hold the
-faults, the requests of each load, and the curves and facts of the whole cluster. Times are simulated nanoseconds.
+Each machine is a process of the trace, with a track for each of its simulated processes, for its facts, and for each of
+its counters. A call is a slice at its caller and one at its server, joined by a flow. Three more groups hold the faults,
+the requests of each load, and the curves and facts of the whole cluster. Times are simulated nanoseconds.
 
-Slices of one track must nest. So those that overlap lie on several tracks of the same name, which Perfetto shows as one.
-What had not ended with the run has no end in the trace either.
+Slices of one track must nest. So overlapping slices go to several tracks of the same name, which Perfetto shows as one.
+Anything unfinished at the end of the run has no end in the trace either.
 """
 
 from __future__ import annotations
@@ -27,11 +27,11 @@ from feitian_sim.kernel import SECOND, EnvironmentRefusal, Unfinished
 from feitian_sim.report.curves import curves_of
 from feitian_sim.report.stored_run import StoredRun, is_routine
 
-#: The groups that are no machines, in their order.
+#: The groups that are not machines, in display order.
 _FAULTS, _LOADS, _CLUSTER = _GROUPS = ("faults", "loads", "cluster")
-#: Fields that say on which machine a fact happened, the most telling first.
+#: Fields that say on which machine a fact happened, in order of preference.
 _PLACE_FIELDS = ("machine", "server", "host", "disk", "target")
-#: Packets are written to the file so many at a time.
+#: Number of packets written to the file at a time.
 _PACKETS_AT_ONCE = 20_000
 
 
@@ -55,7 +55,7 @@ class _Slice(NamedTuple):
     category: str
     name: str
     arguments: Mapping[str, Any]
-    #: The number of a flow that begins here; negative for one that ends here.
+    #: The number of a flow that starts here; negative for a flow that ends here.
     flow: int = 0
 
 
@@ -242,7 +242,7 @@ class _Writer:
         self._event(time_ns, self._counters[group, name], self._types.TYPE_COUNTER).double_counter_value = value
 
     def flush(self) -> None:
-        """Write the packets so far. A trace is a row of packets, so traces can be joined."""
+        """Write the buffered packets. A trace is a sequence of packets, so traces can be concatenated."""
         self._file.write(self._trace.SerializeToString())
         self._trace = self._messages.Trace()
 

@@ -59,7 +59,7 @@ class Plots:
         return self.draw("disk-use", width_in, twin)
 
     def machine_use(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
-        """Cores, memory, GPUs, disk space and network card in use over time, by kind of machine."""
+        """Cores, memory, GPUs, disk space and NIC in use over time, by kind of machine."""
         return self.draw("machine-use", width_in, twin)
 
     def flows(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
@@ -107,7 +107,7 @@ class Plots:
         return self.draw("objects", width_in, twin)
 
     def instances(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
-        """Hosts of ECS by their use, what is sold of them, and instances that users lack, over time."""
+        """Use of ECS hosts, capacity sold, and instances that are down or rejected, over time."""
         return self.draw("instances", width_in, twin)
 
     def migrations(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
@@ -115,7 +115,7 @@ class Plots:
         return self.draw("migrations", width_in, twin)
 
     def databases(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
-        """Transactions of databases, what a commit takes, and the lag of read replicas, over time."""
+        """Transaction rate, commit latency and read-replica lag of databases, over time."""
         return self.draw("databases", width_in, twin)
 
     def pages(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
@@ -139,7 +139,7 @@ class Plots:
         return self.draw("coordination", width_in, twin)
 
     def rollout(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
-        """Versions by module over time, and what users feel."""
+        """Versions by module over time, and the impact on users."""
         return self.draw("rollout", width_in, twin)
 
     def alarms(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
@@ -151,5 +151,5 @@ class Plots:
         return self.draw("detection", width_in, twin)
 
     def attempts(self, width_in: float = COLUMN_IN, twin: bool = True) -> Drawing:
-        """Attempts of a compromised machine, by the reason of their refusal."""
+        """Attempts of a compromised machine, by the reason for their rejection."""
         return self.draw("attempts", width_in, twin)

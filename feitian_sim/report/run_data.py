@@ -1,6 +1,6 @@
 """Data of a results folder for figures and the HTML page.
 
-The report knows files and facts, never a model. It reads the tables of each run, the twin (the same scenario without
+The report knows files and facts, never a model. It reads the tables of each run, the baseline (the same scenario without
 its faults, where it was run), the summary with its verdicts, and the resolved scenario.
 """
 
@@ -131,7 +131,7 @@ class Evidence:
 
     @cached_property
     def twin(self) -> Tables | None:
-        """The first run repeated without faults, if there is one."""
+        """The fault-free baseline: the first run repeated without faults, if there is one."""
         finished = self.finished("twin")
         return finished[0] if finished else None
 

@@ -22,9 +22,9 @@ from feitian_sim.kernel.number_format import format_seconds
 from feitian_sim.kernel.tables import Column, read_columns
 
 _AGAIN = "run the scenario again"
-#: Signs between the names in the target of a fault or in the subject of an alarm.
+#: Separators between the names in the target of a fault or in the subject of an alarm.
 _BETWEEN_NAMES = re.compile(r"[^\w/.-]+")
-#: Kinds that tell of no event: samples, totals and inventories, and what follows each request.
+#: Kinds that report no event: samples, totals, inventories, and per-request facts.
 _ROUTINE = re.compile(
     r"hardware\.(disk_use|machine_use|machine_installed|role_placed|traffic|\w*energy|request|flow)"
     r"|pangu\.(redundancy|repair_queue|shortage|balance|health|short_chunks|exposure|space)|kuafu\.(connections|method)"
@@ -35,7 +35,7 @@ _ROUTINE = re.compile(
 
 
 class NotRecorded(Exception):
-    """The run lacks the facts for a view. The text says why, and what records them."""
+    """The run did not record the facts for a view. The message says why, and how to record them."""
 
 
 class StoredRun:
@@ -66,7 +66,7 @@ class StoredRun:
         self.tables = Tables(lambda kind: self.facts.get(kind, {}), duration_s=self.duration_s, warmup_s=self.warmup_s)
 
     def _check_files(self) -> None:
-        """A table that is missing must not look like something that never happened."""
+        """Check that all files exist, so that a missing table is not mistaken for an absence of events."""
         directory = self.results.directory
         inside = f"{self.made.folder.relative_to(directory).as_posix()}/"
         listed = [name for name in self.results.manifest.get("files", ()) if name.startswith(inside)]
@@ -75,7 +75,7 @@ class StoredRun:
                 raise EnvironmentRefusal(f"{directory} is incomplete, it has no {name}: {_AGAIN}")
 
     def check_span(self, from_s: float, to_s: float) -> None:
-        """Raise ScenarioError for times that have nothing of the run between them."""
+        """Raise ScenarioError if the time span does not overlap the run."""
         if from_s >= min(to_s, self.duration_s):
             end = (
                 f"--to, {format_seconds(to_s)}"
@@ -85,7 +85,7 @@ class StoredRun:
             raise ScenarioError(f"--from is {format_seconds(from_s)}: it must be before {end}")
 
     def columns(self, kind: str, *names: str) -> tuple[Column, ...]:
-        """Some columns of a table; empty if no such fact happened. Raises NotRecorded for a table without one of them."""
+        """Some columns of a table; empty if no such fact happened. Raises NotRecorded if a column is missing."""
         found = self.facts.get(kind)
         if not found:
             return tuple(np.zeros(0) for _ in names)
@@ -116,21 +116,20 @@ class StoredRun:
 
     @cached_property
     def machines(self) -> dict[str, int]:
-        """The place of each machine: the servers, then the machines of clients."""
+        """The index of each machine: the servers, then the machines of clients."""
         others = {name for names in self.roles.values() for name in names}.difference(self.servers)
         return {name: place for place, name in enumerate((*self.servers, *sorted(others, key=natural_order)))}
 
     @cached_property
     def racks(self) -> dict[str, list[int]]:
-        """The places of the machines in each rack."""
+        """The indices of the machines in each rack."""
         found: dict[str, list[int]] = {}
         for name, place in self.machines.items():
             found.setdefault(name.partition("/")[0], []).append(place)
         return found
 
     def places_named(self, text: str) -> list[int]:
-        """The places of the machines that a text names: by themselves, by a disk, a process or an address, or by their
-        rack or its switch."""
+        """Indices of the machines that a text names: directly, or by a disk, process, address, rack or rack switch."""
         found: dict[int, None] = {}
         for name in _BETWEEN_NAMES.split(text):
             rack, _, rest = name.removeprefix("//").partition("/")
@@ -145,7 +144,7 @@ def is_routine(run: StoredRun, kind: str) -> bool:
 
 
 def failed(columns: Mapping[str, Column]) -> Column:
-    """Whether each fact of a table tells of a failure, by its field ``ok`` or ``error``."""
+    """Whether each fact of a table reports a failure, by its field ``ok`` or ``error``."""
     found = np.zeros(len(columns["time_s"]), dtype=np.bool_)
     if "ok" in columns:
         found |= ~columns["ok"].astype(np.bool_)

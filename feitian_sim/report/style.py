@@ -105,7 +105,7 @@ def operation_look(operation: str) -> Look:
 
 
 def twin(look: Look) -> Look:
-    """The style for the run without faults: the same dashes, thin and grey."""
+    """The style for the fault-free baseline: the same dashes, thin and grey."""
     return Look(TWIN_GREY, look.dash, 0.7)
 
 

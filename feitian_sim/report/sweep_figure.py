@@ -1,6 +1,6 @@
 """Figure of a sweep: metrics over a numeric axis, with a line for each value of another axis.
 
-The sweep's summary lists the metrics: those that its scenario asks about.
+The sweep's summary lists the metrics: those that its scenario names.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.report.style import COLUMN_IN, CYCLE, MARKERS, PAGE_IN, Look, p
 
 #: More panels than these are shown in two columns across the page.
 _ONE_COLUMN = 3
-#: An axis is logarithmic when its largest number is at least so many times the smallest.
+#: An axis is logarithmic when its largest number is at least this multiple of the smallest.
 _DECADES = 50
 
 

@@ -39,7 +39,7 @@ from feitian_sim.report.style import (
 
 #: If there are more fault windows of one kind, they are drawn as ticks.
 _SHADED_WINDOWS = 6
-#: The most kinds of faults with a row of their own in the legend.
+#: Maximum number of kinds of faults with their own row in the legend.
 _NAMED_KINDS = 5
 #: Markers that are closer than this share of the axis are stacked.
 _CROWDED = 0.035

@@ -1,8 +1,8 @@
 """Export of a job that ran as WfFormat 1.5 (WfCommons), from facts alone.
 
-An instance of a task becomes a task of the workflow. It depends on every instance of the tasks that its own task
-depends on, as in a shuffle. Where that would give more than a million edges, each task becomes a single one, with its
-wall time. Facts do not include the bytes, so there are no files. Simulated time 0 is the beginning of 1970.
+An instance of a task becomes a task of the workflow. It depends on every instance of the tasks that its own task depends
+on, as in a shuffle. Where that would give more than a million edges, each task becomes a single one, with its wall time.
+Facts do not include the bytes, so there are no files. Simulated time 0 is the Unix epoch.
 """
 
 from __future__ import annotations

@@ -4,8 +4,8 @@
 through Nuwa, :mod:`.elected_server` serves only while it is the leader, and :mod:`.leader_finder` finds the leader.
 Servers without a leader register by the name of their service (:mod:`.named_servers`). A worker registers with the leader
 and sends it heartbeats (:mod:`.registration`, :mod:`.heartbeats`); :mod:`.failure_detector` says which workers are
-silent, and :mod:`.active_leader` whether an elided heartbeat would arrive. :mod:`.fencing` refuses leaders that have
-been replaced, :mod:`.retry` makes a call until it is answered, and :mod:`.order_queue` sends orders one after the other.
+silent, and :mod:`.active_leader` whether an elided heartbeat would arrive. :mod:`.fencing` rejects leaders that have been
+replaced, :mod:`.retry` retries a call until it is answered, and :mod:`.order_queue` sends commands one at a time.
 :mod:`.roster` says where each role is to run, :mod:`.releases` how the processes of a version behave, and
-:mod:`.packages` brings files to machines, which hand them to each other.
+:mod:`.packages` distributes files to machines, peer to peer.
 """

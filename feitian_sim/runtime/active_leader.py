@@ -1,7 +1,7 @@
-"""The active leader of a service, as the simulation itself sees it, and the heartbeats that it hears without events.
+"""The active leader of a service, as the simulation itself sees it, and its receipt of elided heartbeats.
 
-No process of the platform uses this: each finds the leader through Nuwa. Elided heartbeats (:mod:`.heartbeats`) ask here
-whether a beat would certainly arrive.
+No process of the platform uses this: each finds the leader through Nuwa. Heartbeat elision (:mod:`.heartbeats`) checks
+here whether a heartbeat would certainly arrive.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ class ActiveLeader(Generic[Term]):
 
     @property
     def serving(self) -> ElectedServer[Term] | None:
-        """The server that leads; if several take themselves for the leader, the newest; None when there is none."""
+        """The server that leads; the newest if several consider themselves the leader; None when there is none."""
         return max((server for server in self._servers if server.term is not None), key=_epoch, default=None)
 
     @property
@@ -59,7 +59,7 @@ class ActiveLeader(Generic[Term]):
     def elide(self, server: str, elided: bool) -> None:
         """From now on the heartbeats of a server are elided, or are simulated again.
 
-        Leaders that do nothing by heartbeats but answer them leave this and :meth:`heard` as they are.
+        Leaders that only acknowledge heartbeats need not override this or :meth:`heard`.
         """
 
     def heard(self, server: str, at_ns: int) -> None:

@@ -15,16 +15,16 @@ from feitian_sim.runtime.roster import KnownRoster, Roster
 from feitian_sim.runtime.subsystem import Layout, Subsystem, resolved
 
 T = TypeVar("T")
-#: ``vacate(operator, machine, is_back, done)``: empty a machine's process, or let it be used again; then call.
+#: ``vacate(operator, machine, is_back, done)``: drain a machine's process, or return it to service; then call ``done``.
 Vacate = Callable[[Endpoint, str, bool, Callable[[], object]], object]
 
 
 class CellContext:
     """Builds the cells of one simulation, and keeps what the rest of the platform needs of them.
 
-    ``policies`` gives a new object of the user's own class at a key of the scenario, or None if there is none.
+    ``policies`` returns a new object of the user's own class at a key of the scenario, or None if there is none.
     ``programs`` are the users' own classes that loads name, by their references. ``added_later``: machines that may be
-    absent at the beginning. ``data_file``: the path of a file that the scenario names.
+    absent at the start. ``data_file``: the path of a file that the scenario names.
     """
 
     def __init__(
@@ -61,9 +61,9 @@ class CellContext:
         self.at_start: list[Callable[[], object]] = []
         #: Called at the end of a run that is checked, to emit facts about the last state.
         self.at_end: list[Callable[[], object]] = []
-        #: Called at each inspection of a run that is checked, to emit facts about the present state.
+        #: Called at each inspection of a run that is checked, to emit facts about the current state.
         self.at_inspection: list[Callable[[], object]] = []
-        #: By role: moves what users have on a machine's process of this role elsewhere, before the process is stopped.
+        #: By role: drains users' work from a machine's process of this role, before the process is stopped.
         self.vacating: dict[str, Vacate] = {}
         #: Makes the roster of a process.
         self.roster: Callable[[Endpoint], Roster] = lambda _: KnownRoster(datacenter)
@@ -120,9 +120,9 @@ class CellContext:
     ) -> list[T]:
         """A server on each machine of a role, made by ``make(machine, number)``. They start when the cell is built.
 
-        A server has its process as ``daemon``, or ``boot(owner)``, which begins an incarnation, and perhaps the
-        ``disk`` of its journal. ``name`` is then that of the processes, by default the role with a number.
-        ``leads(server)`` says whether a server is the leader, where the role elects one.
+        A server has its process as ``daemon``, or ``boot(owner)``, which starts an incarnation, and perhaps the ``disk``
+        of its journal. ``name`` is then that of the processes, by default the role with a number. ``leads(server)`` says
+        whether a server is the leader, where the role elects one.
         """
         places = [(make(machine, number), machine) for number, machine in enumerate(self.machines(role))]
         for number, (server, machine) in enumerate(places):

@@ -1,7 +1,7 @@
 """An elected server: one of the processes of a service, of which at most one leads and serves.
 
 Every process is a candidate (:mod:`.leader_election`). The elected one recovers the service's state, sets :attr:`term`,
-and announces itself; from then on it serves. The others refuse each request, and the caller looks for the leader again.
+and announces itself; from then on it serves. The others reject each request, and the caller looks up the leader again.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from feitian_sim.runtime.leader_election import Candidacy, LeaderElection
 from feitian_sim.runtime.server_process import ServerProcess
 
 Term = TypeVar("Term")
-#: More than the terms that one candidate can have.
+#: Upper bound on the number of terms of one candidate.
 _TERMS = 1 << 16
 
 
 class ElectedServer(ABC, Generic[Term]):
-    """One process of an elected service, through all its restarts. ``refusal``: its answer while it does not lead."""
+    """One process of an elected service, through all its restarts. ``refusal``: its error code while not leading."""
 
     def __init__(self, process: ServerProcess, election: LeaderElection, refusal: str) -> None:
         self.process = process
@@ -29,7 +29,7 @@ class ElectedServer(ABC, Generic[Term]):
         self.daemon = process.daemon
         self._election = election
         self._refusal = refusal
-        #: What the server serves with while it leads; None while it does not.
+        #: The server's state for its term as leader; None while it does not lead.
         self.term: Term | None = None
         #: When it was elected; -1 while it is not.
         self._elected_ns = -1
@@ -78,9 +78,9 @@ class ElectedServer(ABC, Generic[Term]):
 
     @property
     def epoch(self) -> int:
-        """The number of its present term; 0 while it is not elected.
+        """The number of its current term; 0 while it is not elected.
 
-        It grows with every leader, and also when a leader whose session was uncertain for a while goes on.
+        It grows with every leader, and also when a leader resumes after its session was uncertain for a while.
         """
         token = self._candidacy.candidate.token
         return token * _TERMS + self._terms if token else 0
@@ -117,7 +117,7 @@ class ElectedServer(ABC, Generic[Term]):
         """The server has been elected: recover the state, set :attr:`term`, then :meth:`announce`."""
 
     def deposed(self) -> None:
-        """Another server may be elected from now on, and the term is over: stop what else only the leader does."""
+        """Another server may be elected from now on, and the term is over: stop any other leader-only work."""
 
     def ended(self, term: Term) -> None:
-        """The server no longer serves, because it was deposed or died: end what the term had under way."""
+        """The server no longer serves, because it was deposed or died: end the term's in-flight work."""

@@ -1,7 +1,7 @@
 """Failure detector of a leader: a worker server that is silent for too long is dead.
 
 The leader scans at multiples of ``scan``. A server is dead when no heartbeat has arrived for ``timeout``. A server whose
-heartbeats are elided counts as heard all the time (see :mod:`.heartbeats`).
+heartbeats are elided never times out (see :mod:`.heartbeats`).
 """
 
 from __future__ import annotations
@@ -11,16 +11,16 @@ import numpy.typing as npt
 
 
 class FailureDetector:
-    """When each server was last heard, and which servers have been silent for too long."""
+    """Tracks each server's last heartbeat, and finds the servers that have timed out."""
 
     def __init__(self, count: int, timeout_ns: int, scan_ns: int, now_ns: int) -> None:
         self._timeout_ns = timeout_ns
         self._scan_ns = scan_ns
-        # A new leader gives every server the whole time-out to be heard.
+        # A new leader gives every server the full timeout for its first heartbeat.
         self._heard_ns: npt.NDArray[np.int64] = np.full(count, now_ns, dtype=np.int64)
         self._watched = np.ones(count, dtype=np.bool_)
         self._elided = np.zeros(count, dtype=np.bool_)
-        # When the server was heard that has been silent for longest, None if there is none; only right if it is fresh.
+        # The oldest last-heartbeat time among the watched servers, or None. A cache, valid only while ``_is_fresh``.
         self._oldest_ns: int | None = None
         self._is_fresh = False
 
@@ -36,7 +36,7 @@ class FailureDetector:
         self._is_fresh = False
 
     def silent(self, now_ns: int) -> list[int]:
-        """Servers to declare dead at this scan, ascending; each once, until it is heard again."""
+        """Servers to declare dead at this scan, ascending; each once, until its next heartbeat."""
         late = self._watched & ~self._elided & (self._heard_ns + self._timeout_ns <= now_ns)
         self._watched[late] = False
         self._is_fresh = False

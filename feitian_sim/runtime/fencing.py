@@ -1,9 +1,9 @@
-"""Fencing: a resource refuses requests of a leader, or of the holder of a lock, that has been replaced.
+"""Fencing: a resource rejects requests of a leader or lock holder that has been replaced.
 
-An election or a lock alone excludes nobody: a process that was paused or cut off may go on after its successor has
-begun. So each request carries a token that grows with every new leader or holder, and the resource refuses what is older
-than the newest token that it has seen. Only there can mutual exclusion be kept (Burrows, OSDI 2006, sec. 2.4:
-sequencers).
+An election or a lock alone does not guarantee exclusion: a process that was paused or cut off may continue after its
+successor has started. So each request carries a fencing token that grows with every new leader or holder, and the
+resource rejects tokens older than the newest that it has seen. Only there can mutual exclusion be enforced (Burrows, OSDI
+2006, sec. 2.4: sequencers).
 """
 
 from __future__ import annotations
@@ -16,11 +16,11 @@ class Fence:
 
     def __init__(self) -> None:
         self.epoch = 0
-        #: Number of requests refused.
+        #: Number of requests rejected.
         self.refused = 0
 
     def admits(self, epoch: int) -> bool:
-        """Whether a request of ``epoch`` may be obeyed. A newer epoch excludes all before it."""
+        """Whether a request of ``epoch`` may be executed. A newer epoch fences off all earlier ones."""
         if epoch < self.epoch:
             self.refused += 1
             return False
@@ -29,7 +29,7 @@ class Fence:
 
 
 class FencedResource:
-    """A resource that only the holder of a lock may use; it keeps the tokens that it accepted and refused."""
+    """A resource that only the holder of a lock may use; it records the tokens that it accepted and rejected."""
 
     def __init__(self) -> None:
         self._fence = Fence()

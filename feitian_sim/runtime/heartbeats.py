@@ -2,14 +2,14 @@
 
 Every worker server sends its heartbeats at ``phase + n * every`` on the simulation's clock; the phase is keyed by its
 name. An explicit heartbeat is a call to the leader. While the worker and the leader run and the path between them is
-clean, every heartbeat would arrive, and it would change nothing but the time at which the leader last heard the worker.
-Such heartbeats are *elided*: no event happens. When anything changes (a process dies, the leader restarts, a machine or
-link goes down or becomes lossy or slow), the leader is told the time of the last heartbeat that would have arrived
-before, and heartbeats are explicit again until one is answered over a clean path.
+clean, every heartbeat would arrive, and it would change nothing but the worker's last-heartbeat time at the leader. Such
+heartbeats are *elided*: no event happens. When anything changes (a process dies, the leader restarts, a machine or link
+goes down or becomes lossy or slow), the leader is given the time of the last heartbeat that would have arrived before,
+and heartbeats are explicit again until one is answered over a clean path.
 
 Detection times stay equal: the leader declares a worker dead at the same instant either way, because its scan compares
-times of arrival, and phases keep a margin from the scan's ticks that is far larger than a message's way. What is lost:
-the load of the heartbeats themselves (20 us of processor time and 256 bytes each), and their content (disk use) reaches
+times of arrival, and phases keep a margin from the scan's ticks that is far larger than a message's latency. What is
+lost: the load of the heartbeats themselves (20 us of CPU time and 256 bytes each), and their content (disk use) reaches
 the leader when it next decides something, not at the heartbeat.
 """
 
@@ -21,9 +21,9 @@ from typing import Protocol
 from feitian_sim.hardware import Machine
 from feitian_sim.kernel import MILLISECOND, Simulation, Timer
 
-#: Distance of every heartbeat from the scan's ticks: more than a message's way through a healthy network.
+#: Distance of every heartbeat from the scan's ticks: more than a message's latency in a healthy network.
 _MARGIN_NS = 20 * MILLISECOND
-#: Time of a message through an idle network: a heartbeat sent less than this before a change is still on its way.
+#: Latency of an idle network: a heartbeat sent less than this before a change is still in flight.
 _WAY_NS = MILLISECOND // 10
 
 
@@ -49,7 +49,7 @@ class BeatTimes:
         return phase
 
     def silence_of(self, server: str) -> str:
-        """The state in which the leader may hear nothing of a server."""
+        """Name of the state in which the leader may receive no heartbeats from a server."""
         return f"no {self._stream} from {server}"
 
     def after(self, server: str, now_ns: int) -> int:
@@ -60,7 +60,7 @@ class BeatTimes:
         return phase + ((now_ns - phase) // self._every_ns + 1) * self._every_ns
 
     def last_arrival_ns(self, server: str, now_ns: int) -> int:
-        """When the last heartbeat that has arrived by ``now_ns`` arrived; negative when none has."""
+        """Arrival time of the last heartbeat up to ``now_ns``; negative if none has arrived."""
         sent_ns = self.after(server, now_ns - _WAY_NS) - self._every_ns
         return sent_ns + _WAY_NS
 
@@ -75,7 +75,7 @@ class BeatingServer(Protocol):
 
     @property
     def alive(self) -> bool:
-        """Whether the process lives."""
+        """Whether the process is alive."""
         ...
 
     def later(self, delay_ns: int, callback: Callable[..., object], *args: object) -> Timer:
@@ -96,7 +96,7 @@ class BeatingServer(Protocol):
 
 
 class Listener(Protocol):
-    """The leader, if there is one, as it hears elided heartbeats."""
+    """The leader, if there is one, as the receiver of elided heartbeats."""
 
     def elide(self, server: str, elided: bool) -> None:
         """The server's heartbeats are elided from now on, or explicit again."""
@@ -128,7 +128,7 @@ class Heartbeats:
         self._arm(server)
 
     def stop(self, server: BeatingServer) -> None:
-        """A worker has died: tell the leader when its last heartbeat arrived."""
+        """A worker has died: report the arrival time of its last heartbeat to the leader."""
         timer = self._timers.pop(server.name, None)
         if timer is not None:
             timer.cancel()
@@ -158,7 +158,8 @@ class Heartbeats:
     def review(self, machine: Machine | None = None) -> None:
         """Make the heartbeats explicit that may be lost after a change.
 
-        ``machine``: the only one that has changed. Unless a leader may be there, this concerns no other heartbeats.
+        ``machine``: the only machine that has changed. Unless a leader may run there, only its own heartbeats are
+        affected.
         """
         if machine is None or machine.name in self._leaders:
             concerned = list(self._elided.items())
@@ -181,7 +182,7 @@ class Heartbeats:
         if entry is not None:
             self._sim.begins(self._times.silence_of(name))
             arrival_ns = self._times.last_arrival_ns(name, self._sim.now)
-            # The leader has heard the explicit heartbeat before the first elided one.
+            # The leader has already received the explicit heartbeat before the first elided one.
             if arrival_ns > entry[1]:
                 self._listener.heard(name, arrival_ns)
             entry[0].elide(False)

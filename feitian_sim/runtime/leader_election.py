@@ -1,10 +1,9 @@
 """Leader election: one of the processes of a service leads, and every machine can find it.
 
-Each process has a session of its own in Nuwa and is a candidate in the directory of the election. The leader, once it
-serves, registers as ``nuwa://cell/service``. The processes of a machine follow that name through one session of the
-machine's. At time 0 all of this has been so for a while: the first candidate is elected and registered, and the machines
-know it. On bare machines all of it comes by messages. Pangu's masters, FuxiMasters and Zhongkui's authority are elected
-so.
+Each process has its own session in Nuwa and is a candidate in the directory of the election. The leader, once it serves,
+registers as ``nuwa://cell/service``. The processes of a machine watch that name through one session of the machine. At
+time 0 this state already exists: the first candidate is elected and registered, and the machines know it. On bare
+machines it is all established by messages. Pangu's masters, FuxiMasters and Zhongkui's authority are elected this way.
 """
 
 from __future__ import annotations
@@ -65,7 +64,7 @@ class Candidacy:
         self._on_deposed()
 
     def _session_expired(self) -> None:
-        """The candidacy has ended with the session. A process that lives begins a new one."""
+        """The candidacy has ended with the session. If the process is alive, it starts a new one."""
         if self._owner.alive:
             self._join()
             self.enter()
@@ -108,7 +107,7 @@ class LeaderDirectory:
         self._service = service
 
     def follow(self, endpoint: Endpoint, on_address: Callable[[str], object]) -> None:
-        """Call ``on_address(address)`` with the present address and with each new one; empty while there is no leader."""
+        """Call ``on_address(address)`` with the current address and each new one; empty while there is no leader."""
         self._resolver.follow(
             self._service, lambda addresses: on_address(addresses[0] if addresses else ""), endpoint.owner
         )
@@ -153,7 +152,7 @@ class LeaderElection:
         return candidacy
 
     def review(self, network: Network) -> None:
-        """The data centre has changed: a leader that is paused or cut off from Nuwa leaves a vacancy from now on."""
+        """The data centre has changed: count the time as leaderless if the leader is paused or cut off from Nuwa."""
         leader = self.vacancy.holder
         if isinstance(leader, Candidacy):
             self.vacancy.review(works=leader.can_lead(network))
@@ -175,7 +174,7 @@ class LeaderElection:
         """The directory from which the processes of ``machine`` learn the leader's address."""
         resolver = self._cell.agent(machine).resolver
         if not self._cell.started:
-            # Later, a watch of before time 0 would be known to no server, and never tell.
+            # Only before the start: later, no server would know this pre-set watch, so it would never fire.
             resolver.know(self.service, (self.first_address,))
         return LeaderDirectory(resolver, self.service)
 

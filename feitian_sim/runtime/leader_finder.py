@@ -1,8 +1,8 @@
 """Leader lookup: where one process finds the leader of a service, as Nuwa last reported it.
 
-A call goes to the leader that is known. A call that is under way when another leader is reported ends at once, since its
-answer would be worth nothing, and so does a call while no leader is known. The caller decides whether to try again. When
-a leader does not answer, or says that it does not lead, the process looks the name up anew.
+A call goes to the known leader. A call that is in flight when another leader is reported fails at once, since its answer
+would be useless, and so does a call while no leader is known. The caller decides whether to retry. When a leader does not
+answer, or says that it does not lead, the process resolves the name again.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class LeaderFinder:
         self.is_resolved = False
         self._waiting: list[Callable[[], object]] = []
         directory.follow(endpoint, self._learn)
-        # What is known from the start is no move: its maker does not have this object yet.
+        # Set last: the initial address is no leader change, and the caller does not have this object yet.
         self._on_move = on_move
 
     def call(

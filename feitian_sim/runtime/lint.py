@@ -45,7 +45,7 @@ class Position:
 
 @dataclass(frozen=True, slots=True, order=True)
 class Problem:
-    """One thing that is wrong: ``key`` is its dotted name in the scenario, empty for the whole file."""
+    """One problem: ``key`` is its dotted name in the scenario, empty for the whole file."""
 
     position: Position
     message: str
@@ -149,7 +149,7 @@ def _plain(name: str) -> str:
 
 
 def suggestion(name: str, candidates: Iterable[str]) -> str:
-    """``; did you mean 'x'? (allowed: ...)`` as far as there is something to say."""
+    """``; did you mean 'x'? (allowed: ...)``, leaving out the parts that are empty."""
     names = sorted(set(candidates))
     near = nearest(name, names)
     text = f"; did you mean {near!r}?" if near else ""

@@ -27,7 +27,7 @@ def has_requests(kind: str, columns: Collection[str]) -> bool:
 
 
 def loads_of(columns: Mapping[str, Column]) -> Column:
-    """The load of each request: its ``load``, or the one that its ``owner`` is named after, as ``pages-7`` is."""
+    """The load of each request: its ``load``, or the prefix of its ``owner``, such as ``pages`` for ``pages-7``."""
     if "load" in columns:
         return columns["load"]
     owners = columns["owner"].tolist()
@@ -57,7 +57,7 @@ class LoadRequests:
     #: It ended with an error of the service, or its arrival was dropped.
     failed: Column
     in_flight: Column
-    #: The least time after which a request in flight is overdue.
+    #: The minimum time after which a request in flight is overdue.
     min_overdue_s: float
 
     @classmethod

@@ -1,6 +1,6 @@
-"""Registered servers of a service without a leader: all of them serve, and clients find them by its name.
+"""Service registration without a leader: all servers serve, and clients find them by the service's name.
 
-Each incarnation of a server registers in Nuwa with a session of its own, and again with another one when the session has
+Each incarnation of a server registers in Nuwa with its own session, and re-registers with a new one when the session has
 expired. So a dead server leaves the list with its session. At time 0 all servers are registered, and the machines know
 them, without a message.
 """
@@ -16,13 +16,13 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class NamedServers:
-    """Registered servers of the service ``nuwa://cell/<service>``. ``session_ns``: how long a dead one stays."""
+    """Registered servers of ``nuwa://cell/<service>``. ``session_ns``: how long a dead server stays listed."""
 
     def __init__(self, nuwa: NuwaCell, service: str, session_ns: int) -> None:
         self._nuwa = nuwa
         self._service = service
         self.session_ns = session_ns
-        # The present session of each server.
+        # The current session of each server.
         self._sessions: dict[ServerProcess, NuwaClient] = {}
         # The servers that have been registered since before time 0, by their names in the list.
         self._first: dict[str, str] = {}

@@ -1,4 +1,4 @@
-"""Orders of an operator to a service: each is sent until it is answered, and only then the next one."""
+"""Command queue of an operator: each command is retried until it is answered, and only then is the next sent."""
 
 from __future__ import annotations
 
@@ -12,16 +12,16 @@ from feitian_sim.runtime.retry import OnError, OnReply, send_until_answered
 
 
 class OrderQueue:
-    """The orders of one process, so that none overtakes an earlier one."""
+    """The commands of one process, sent strictly in order."""
 
     def __init__(self, owner: Owner, retry_ns: int) -> None:
         self._owner = owner
         self._retry_ns = retry_ns
-        # Not answered yet; the first has been sent.
+        # The unanswered commands; the first is in flight.
         self._orders: deque[tuple[Callable[[OnReply, OnError], object], OnReply, OnError]] = deque()
 
     def give(self, call: Callable[[OnReply, OnError], object], on_reply: OnReply, on_denied: OnError) -> None:
-        """Give an order; ``call`` makes one attempt, as for :func:`~feitian_sim.runtime.retry.send_until_answered`."""
+        """Queue a command; ``call`` makes one attempt, as for :func:`~feitian_sim.runtime.retry.send_until_answered`."""
         self._orders.append((call, on_reply, on_denied))
         if len(self._orders) == 1:
             self._send()

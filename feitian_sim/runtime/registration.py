@@ -1,6 +1,6 @@
 """Registration: a worker server keeps itself known to the leader of its service.
 
-It registers when it starts, and again when another leader is elected or the present one does not know it. Then it sends
+It registers when it starts, and again when another leader is elected or the current one does not know it. Then it sends
 heartbeats (:mod:`.heartbeats`). At time 0 every worker is registered already, without a message.
 """
 
@@ -20,7 +20,7 @@ from feitian_sim.runtime.server_process import ServerProcess
 
 
 class ObservedLeader(Protocol):
-    """The leader as the simulation itself sees it: for what is known at time 0 and for heartbeats without an event."""
+    """The leader as the simulation itself sees it: for the state at time 0 and for elided heartbeats."""
 
     def epoch(self) -> int:
         """The number of its term; 0 while no server leads."""
@@ -32,7 +32,7 @@ class ObservedLeader(Protocol):
 
 
 class Worker(Protocol):
-    """What a worker server says to the leader, and how it reads the answers."""
+    """A worker server's messages to the leader, and its handling of the replies."""
 
     def hello(self) -> object:
         """The message that registers the server, with all that a new leader must know."""
@@ -102,7 +102,7 @@ class WorkerRegistration:
         self._hearts.resume(self)
 
     def register(self) -> None:
-        """Register anew, unless that is under way."""
+        """Re-register, unless a registration is in flight."""
         if not self._is_registering:
             self._is_registering = True
             self._forgotten()
@@ -136,7 +136,7 @@ class WorkerRegistration:
 
     @property
     def alive(self) -> bool:
-        """Whether this incarnation lives."""
+        """Whether this incarnation is alive."""
         return self._owner.alive
 
     def later(self, delay_ns: int, callback: Callable[..., object], *args: Any) -> Timer:
@@ -160,12 +160,12 @@ class WorkerRegistration:
             self.register()
 
     def _confirmed(self, sent_ns: int) -> None:
-        """The leader knew this incarnation when it answered. After a pause that is too long ago to elide heartbeats."""
+        """The leader has confirmed this incarnation. Elide heartbeats, unless a pause has made the reply stale."""
         if self._process.machine.sim.now - sent_ns <= self._deadline_ns:
             self._hearts.answered(self)
 
     def elide(self, elided: bool) -> None:
-        """Its heartbeats need no event from now on, or are sent again."""
+        """Its heartbeats are elided from now on, or explicit again."""
         if elided:
             self._heard_at = self.finder.address
         self._process.endpoint.elide_heartbeats(self._heard_at, 1 if elided else -1)

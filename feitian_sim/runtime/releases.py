@@ -15,7 +15,7 @@ Version = Annotated[str, StringConstraints(pattern=r"^\d+(\.\d+)*$")]
 
 
 class ReleaseConfig(StrictModel):
-    """One version of a module. What it does worse than others is stated here; by default nothing."""
+    """One version of a module. Its defects are stated here; by default it has none."""
 
     module: str = Field(description="The subsystem whose processes it brings (pangu).")
     version: Version = Field(description="Its version: numbers with dots, in quotes ('1.10', newer than '1.9').")
@@ -99,7 +99,7 @@ class ReleaseConfig(StrictModel):
 def with_parameters(config: Model, release: Release | None) -> Model:
     """The section of a module with the parameters of the release that one of its processes runs.
 
-    Raises pydantic's ValidationError if they do not fit; a scenario with such a release is refused.
+    Raises pydantic's ValidationError if they do not fit; a scenario with such a release is rejected.
     """
     if release is None or not release.parameters:
         return config

@@ -22,11 +22,11 @@ def send_until_answered(
     is_needed: Callable[[], bool] = lambda: True,
     longest_pause_ns: int = 0,
 ) -> None:
-    """Make a call until it is answered, the caller dies, or ``is_needed()`` no longer holds.
+    """Retry a call until it is answered, the caller dies, or ``is_needed()`` no longer holds.
 
     ``call(on_reply, on_error)`` makes one attempt: an ``endpoint.call``, or that of a leader finder or service caller,
-    with its first arguments bound. After a failure it is made again after ``pause_ns``. With ``longest_pause_ns`` the
-    pause doubles each time, up to this one. With ``on_denied``, a lack of permission ends the attempts.
+    with its first arguments bound. After a failure it is retried after ``pause_ns``. With ``longest_pause_ns`` the
+    backoff doubles each time, up to that maximum. With ``on_denied``, a permission error ends the attempts.
     """
 
     def attempt(pause_ns: int) -> None:

@@ -1,7 +1,7 @@
-"""Roster: on which machines a role is to run at present, as a process of the platform learns it.
+"""Roster: the machines on which a role should currently run, as a process of the platform learns it.
 
-A deployment system answers from its database (:mod:`feitian_sim.dayu.roster`). Without one, everybody knows what the
-operator has switched off.
+A deployment system answers from its database (:mod:`feitian_sim.dayu.roster`). Without one, every process knows which
+machines the operator has switched off.
 """
 
 from __future__ import annotations

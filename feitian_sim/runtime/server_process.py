@@ -1,8 +1,8 @@
 """A server process: one process of the platform on one machine, through all its restarts.
 
 Each start gives it a new :class:`~feitian_sim.kernel.Owner`, an endpoint at the same port, and the credential of its
-role. The handlers of its messages are registered once and served by every incarnation. What a server keeps in memory
-begins anew in a function of ``on_start``.
+role. The handlers of its messages are registered once and served by every incarnation. A server's in-memory state is
+reinitialised by a function of ``on_start``.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ Handler = Callable[[IncomingCall], object]
 class ServerProcess:
     """One server process. ``role``: its kind, by which faults select it; ``disk``: that of its journal."""
 
-    #: Of the present incarnation, or of the last one; there from the first start on.
+    #: Of the current or last incarnation; set from the first start on.
     owner: Owner
     endpoint: Endpoint
 
@@ -51,7 +51,7 @@ class ServerProcess:
     def serve(self, message_class: type, handler: Handler, need: Need, *, once: bool = False) -> None:
         """Have every incarnation call ``handler(call)`` for each permitted request of this class.
 
-        ``once``: a request that comes again under the same id is answered again, and not done again.
+        ``once``: deduplicate; a request repeated under the same id is answered again, but not executed again.
         """
         self._served.append((message_class, handler, need, once))
 

@@ -1,4 +1,4 @@
-"""Service error: the answer of a service of the tenants to a request that it refuses, with the real service's code."""
+"""Service error: a tenant-facing service's rejection of a request, with the real service's error code."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ class ServiceError(SimulatedError):
     """Service error. ``code``: one of the real service's; ``text``: what was wrong."""
 
     def __init__(self, code: str, text: str = "") -> None:
-        # SimPy raises the failure of a process anew from its arguments.
+        # SimPy recreates the exception of a failed process from its arguments.
         super().__init__(code, text)
         self.code = code
         self.text = text

@@ -11,7 +11,7 @@ from feitian_sim.runtime.lint import KeyPath, LintContext, Problem
 
 #: A distribution gets a warning if at least this share of its draws is too large. Source: own assumption.
 _WARNING_SHARE = 0.001
-#: The quantile that stands for the smallest draw.
+#: The quantile that is used as the smallest draw.
 _SMALLEST_DRAW = 1e-9
 
 

@@ -37,15 +37,15 @@ class WorkersStatus(Fact):
     registered: str
     every_ns: int
     timeout_ns: int
-    #: Machines that have left the service for good, and may still run.
+    #: Machines that have left the service permanently, and may still run.
     retired: str = ""
 
 
 @fact("runtime.name_status", canonical=False, detail=True)
 class NameStatus(Fact):
-    """The addresses to which the name of a service should lead, and those that Nuwa lists.
+    """The addresses to which the name of a service should resolve, and those that Nuwa lists.
 
-    ``candidates``: the machines of the living processes that could serve. ``session_ns``: how long a dead one stays.
+    ``candidates``: the machines of the live processes that could serve. ``session_ns``: how long a dead one stays listed.
     ``absent``: the candidates that have no file in the directory of their election.
     """
 

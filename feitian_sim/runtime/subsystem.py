@@ -39,12 +39,12 @@ class Layout:
     clients: Sequence[str]
     #: Machines with servers that have no disks.
     diskless: Collection[str] = ()
-    #: Machines that may be absent at the beginning, since an operation adds them later.
+    #: Machines that may be absent at the start, since an operation adds them later.
     added_later: Collection[str] = ()
 
     @property
     def for_masters(self) -> Sequence[Sequence[str]]:
-        """The machines with disks that are there from the beginning, rack by rack; all where there are none."""
+        """The machines with disks that are present from the start, rack by rack; all machines if there are none."""
         unfit = dict.fromkeys((*self.diskless, *self.added_later))
         found = [[name for name in rack if name not in unfit] for rack in self.racks]
         return [rack for rack in found if rack] or self.racks
@@ -55,8 +55,7 @@ Placement = Callable[[Any, Layout], Sequence[str]]
 
 
 def one_per_rack(count: str, place: int) -> Placement:
-    """As many servers as the key ``count`` of the configuration says, each in another rack, on machines with disks that
-    are there from the beginning.
+    """Place ``count`` servers (a configuration key), one per rack, on machines with disks present from the start.
 
     ``place`` is the first machine of a rack that is used. Subsystems have different places, so that one machine does not
     run the masters of several.
@@ -97,7 +96,7 @@ class LoadKind:
 
 @dataclass(frozen=True, slots=True)
 class Number:
-    """A number that each process of a role gives of itself to monitoring (:meth:`feitian_sim.hardware.Daemon.give`)."""
+    """A gauge that each process of a role exports to monitoring (:meth:`feitian_sim.hardware.Daemon.give`)."""
 
     name: str
     unit: str
@@ -115,7 +114,7 @@ class Choice:
     what: str
     #: The policies by id. Their fields are the options.
     table: Mapping[str, type[BaseModel]]
-    #: The class that a user's own extends, and the methods that it must have.
+    #: The base class of a user's own policy, and the methods that it must have.
     extends: type[Any]
     methods: tuple[str, ...]
 
@@ -137,8 +136,8 @@ class Subsystem:
     lint: str | None = None
     #: As ``lint``, for rules that only warn. They run when the scenario has no errors.
     warnings: str | None = None
-    #: Subsystems that must be in the scenario too. They are built before this one. One that it only uses where it is
-    #: there stands before it in the table.
+    #: Subsystems that must be in the scenario too. They are built before this one. An optional dependency must precede it
+    #: in the table instead.
     needs: tuple[str, ...] = ()
     #: Where the processes of each role run.
     roles: dict[str, Placement] = field(default_factory=dict)
@@ -147,7 +146,7 @@ class Subsystem:
     #: Roles whose servers keep a replicated log: a majority of them must run.
     quorums: tuple[str, ...] = ()
     metrics: tuple[Metric, ...] = ()
-    #: Numbers that its processes give to monitoring.
+    #: Gauges that its processes export to monitoring.
     numbers: tuple[Number, ...] = ()
     #: Whether it reads the accounts of machines (:mod:`feitian_sim.hardware.accounts`): they are kept only then.
     reads_accounts: bool = False
@@ -156,7 +155,7 @@ class Subsystem:
     parameters: tuple[str, ...] = ()
     #: Creates its invariants for one run: called with an :class:`~feitian_sim.checking.context.InvariantContext`.
     invariants: Reference = lambda context: ()
-    #: The codes with which its servers refuse requests, for ``feitian check --coverage``.
+    #: The error codes with which its servers reject requests, for ``feitian check --coverage``.
     refusals: tuple[str, ...] = ()
     #: Finds such codes in an answer; an answer of another subsystem has none.
     refusals_in: Reference = lambda answer: ()
@@ -169,7 +168,7 @@ class Subsystem:
     #: Computes data that exists before the run, before any cell is built. Called with the ``CellContext``, and the
     #: configurations of the subsystems and of the loads by name; returns keyword arguments for builders, by subsystem.
     preload: Reference | None = None
-    #: Names of its features that are configured, for invariants that judge only those.
+    #: Names of its features that are configured, for invariants that apply only to those.
     features: Callable[[Any, Collection[str]], Iterable[str]] = lambda config, names: ()
     #: Finds the work that had stopped making progress, in the tables of a finished run.
     stalled: Reference | None = None
@@ -179,7 +178,8 @@ class Subsystem:
     automatic: bool = False
     #: Whether the cell's operator has the permission ``admin`` on all its resources.
     administered: bool = False
-    #: Machines that begin without software (:attr:`feitian_sim.hardware.Machine.is_bare`), because it installs theirs.
+    #: Machines that start without software (:attr:`feitian_sim.hardware.Machine.is_bare`), because this subsystem
+    #: installs it.
     bare: Placement = lambda config, layout: ()
 
     @property

@@ -33,7 +33,7 @@ def named_by_loads(draft: Draft, base_dir: Path, data_dirs: Sequence[Path]) -> I
 
 
 class LoadCode(Mapping[str, Any]):
-    """An object of each class that loads name, made when it is first asked for; one for each way of naming it."""
+    """An object of each class that loads name, created on first access; one for each way of naming it."""
 
     def __init__(self, parts: Sequence[OwnPart], base_dir: Path) -> None:
         self._base_dir = base_dir
@@ -52,7 +52,7 @@ class LoadCode(Mapping[str, Any]):
         return len(self._parts)
 
     def _beside(self, key: str) -> Any:
-        """A class that only a described job names, out of a file that is known. Raises KeyError, ScenarioError."""
+        """Load a class that only a described job names, from a known file. Raises KeyError, ScenarioError."""
         reference, options = taken_apart(json.loads(key) if key.startswith("{") else key)
         name = reference.rpartition(":")[0]
         if all(part.reference.rpartition(":")[0] != name for part in self._parts.values()):

@@ -71,7 +71,7 @@ def find(draft: Draft, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[Ow
 
 
 def unchecked(draft: Draft, parts: Iterable[OwnPart]) -> tuple[Problem, ...]:
-    """The classes that were not imported, and so not checked: for lack of trust, or because only a variant names them."""
+    """The classes that were not imported, and so not checked: they are untrusted, or only a variant names them."""
     notes = [
         Problem(part.position, f"{part.reference} was not checked: that executes its file, which needs --trust", part.key)
         for part in parts
@@ -93,7 +93,7 @@ def _references(data: Any, path: KeyPath) -> Iterator[tuple[KeyPath, str]]:
 
 
 def _check_methods(part: OwnPart, named: Named) -> None:
-    """Refuse a class that lacks a method, or that extends the contract and does not define what each class must."""
+    """Reject a class in which a required method is missing or still abstract."""
     made = part.own.made
     undefined: frozenset[str] = getattr(made, "__abstractmethods__", frozenset())
     missing = [name for name in named.methods if name in undefined or not callable(getattr(made, name, None))]

@@ -28,7 +28,7 @@ _BOUNDS = ((Gt, "gt", ">"), (Ge, "ge", ">="), (Lt, "lt", "<"), (Le, "le", "<="))
 
 @dataclass(frozen=True, slots=True)
 class Explanation:
-    """The explanation of one key or metric; ``inside`` are the names one can go on with."""
+    """The explanation of one key or metric; ``inside`` lists the names below it."""
 
     key: str
     type: str
@@ -80,7 +80,7 @@ def _explain_key(key: str) -> Explanation:
     if path is None:
         raise ScenarioError(f"{key!r} is not a key: write, for example, pangu.repair.rate or faults.disk-fail")
     found, field = [Branch(None, platform_model())], None
-    # What the mapping that holds the key sets by default, where that is not what its keys have elsewhere.
+    # Defaults that the enclosing mapping sets for its keys, where they differ from the keys' own defaults.
     given: dict[str, Any] = {}
     own = ""
     for depth, part in enumerate(path):
@@ -131,7 +131,7 @@ def _no_such_key(parent: str, part: str, found: list[Branch]) -> str:
 
 
 def _items(found: Iterable[Branch]) -> list[Branch]:
-    """Lists stand for their items, so that ``faults.rate`` needs no index."""
+    """Replace lists by their items, so that ``faults.rate`` needs no index."""
     result: list[Branch] = []
     for branch in found:
         item = inner(branch, 0) if branch.model is None and get_origin(branch.annotation) in (tuple, list) else []
@@ -179,7 +179,7 @@ def _default(field: FieldInfo) -> str:
 
 
 def _types(branch: Branch) -> list[str]:
-    """The types that may stand there: a constant is written as a mapping, or as its value alone."""
+    """The allowed types of a key: a constant is written as a mapping, or as its value alone."""
     value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
     drawn = ["{between: [low, high]}, drawn for each strike"] if DRAWN in branch.metadata else []
     return [*(_type(step) for step in (branches(annotation_of(value)) if value else ())), _type(branch), *drawn]
@@ -216,15 +216,15 @@ def _allowed(values: list[Branch], field: FieldInfo | None) -> str:
 
 
 def _inside(found: Iterable[Branch]) -> tuple[tuple[str, str], ...]:
-    """The names to ask for next: the kinds of a tagged union, or the keys of a mapping."""
+    """The names below a key: the kinds of a tagged union, or the keys of a mapping."""
     items = {(branch.tag, branch.model): branch for branch in _items(found) if branch.model is not None}
     if len(items) > 1 and all(tag for tag, _ in items):
         named = [(tag or "", _doc(model)) for tag, model in items]
     else:
         every = [(name, in_words(field.description)) for _, model in items for name, field in field_names(model).items()]
-        # Of a model that is a kind, ``kind`` says nothing new.
+        # For a member of a tagged union, ``kind`` adds no information.
         named = [(name, text) for name, text in every if text or name != "kind"]
-    # Of what several kinds have, the first is shown.
+    # If several kinds have the same key, the first is shown.
     return tuple((name, _first_sentence(text)) for name, text in dict(reversed(named)).items())[::-1]
 
 

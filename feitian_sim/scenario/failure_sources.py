@@ -31,7 +31,7 @@ Floats = npt.NDArray[np.float64]
 Unit = Literal["disk", "machine", "rack"]
 
 _DESTROYING = ("disk-fail", "disk-wiped", "machine-loss")
-#: Silent damage, with the pieces that one strike damages.
+#: Silent damage, with the number of pieces that one injection damages.
 _DAMAGING = {"disk-sector-error": 1, "disk-bitrot": 1, "disk-lost-write": 1, "disk-misdirect": 2}
 _STOPPING = (
     "machine-crash", "rack-power-loss", "rack-pdu", "switch-loss", "link-loss", "disk-hang", "process-kill",
@@ -43,12 +43,12 @@ _DELAYING = (
     "network-flap", "disk-slow",
 )  # fmt: skip
 _IGNORED = ("disk-full", "disk-readonly", "disk-io-error", "network-clog", "network-swizzle", "process-crash-at")
-#: The other faults of these families touch processors, clocks, single messages or writes in progress: no stored data.
+#: The other faults of these families affect CPUs, clocks, single messages or writes in progress: no stored data.
 _HARMLESS = ("clock-", "machine-slow", "process-", "memory-leak", "network-", "disk-torn", "disk-fsync-", "disk-stale-")
 _CHUNK_SERVER = "pangu.chunkserver"
 #: Steps of the renewal equation, and quantiles from which a distribution function is read.
 _STEPS, _GRID = 16 * BINS, 1 << 17
-#: A life that ends within one step with this probability makes devices fail together.
+#: If a lifetime ends within one step with this probability, devices count as failing together.
 _IN_STEP = 0.1
 _MOST_TIMES = 100_000
 
@@ -70,7 +70,7 @@ class FailureSources:
 
 
 def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
-    """The scenario in which a machine or a rack that never comes back loses its data; and a sentence for each such fault.
+    """The scenario in which a machine or rack that never returns loses its data; and a note for each such fault.
 
     A run counts data on such a machine as unavailable. Over years it is lost.
     """
@@ -96,7 +96,7 @@ def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
 
 
 def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureSources:
-    """The sources within a horizon. Raises ScenarioError for a fault that destroys data and never strikes in it."""
+    """The sources within a horizon. Raises ScenarioError for a fault that destroys data and never occurs in it."""
     scenario = loaded.scenario
     where = places(scenario.cluster, roles(scenario))
     sources: list[Source] = []
@@ -197,7 +197,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     elif is_burst:
         source = replace(source, domain=np.zeros(count, dtype=np.int64), taken=np.array([len(chosen)]))
     if kind in _DAMAGING:
-        # Pieces of one group are hardly ever damaged by one strike: each disk is a domain of its own.
+        # One injection hardly ever damages several pieces of one group: each disk is its own failure domain.
         each = strikes * (_DAMAGING[kind] * len(chosen) / count)
         return [Source(name, "damage", unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))]
     replace_s = _replace_s(fault)
@@ -221,7 +221,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
 
 
 def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
-    """The unit behind a target: the switch and the uplink of a rack for the rack, a network card for its machine."""
+    """The unit behind a target: a rack for its switch or uplink, a machine for its NIC."""
     if fault.unit in ("disk", "machine", "rack"):
         return fault.unit
     if fault.unit == "role" or all(name.endswith("/nic") for name in names):
@@ -230,7 +230,7 @@ def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:
 
 
 def _members(member_of: Mapping[str, int], unit: Unit, where: Places) -> Ints:
-    """For each disk the member that stands for the disk, its machine or its rack; or -1."""
+    """For each disk, the member that represents the disk, its machine or its rack; or -1."""
     parts = {"rack": 1, "machine": 2, "disk": 3}[unit]
     position = {tuple(name.split("/")[:parts]): number for name, number in member_of.items()}
     return np.array([position.get(tuple(disk.split("/")[:parts]), -1) for disk in where.disks], dtype=np.int64)
@@ -265,7 +265,7 @@ def _binned(times_s: Sequence[float], horizon_ns: int) -> Floats:
 
 
 def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
-    """Expected strikes of one target in each bin; None if targets fail at the same age."""
+    """Expected failures of one target in each bin; None if targets fail at the same age."""
     last_ns = horizon_ns if fault.until is None else min(horizon_ns, fault.until)
     ages_ns = np.clip(np.arange(BINS + 1) * (horizon_ns / BINS), None, float(last_ns)) - fault.start
     ages_ns = np.maximum(ages_ns, 0.0)
@@ -283,7 +283,7 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
     again, first = _ending(life, ends_ns), _ending(life, fault.age + ends_ns)
     if first.max() > _IN_STEP:
         return None
-    # The renewal equation. A life that begins within a step ends in one of two later steps.
+    # The renewal equation. A lifetime that starts within a step ends in one of two later steps.
     later = (again + np.r_[0.0, again[:-1]]) / 2
     strikes = np.zeros(_STEPS)
     for step in range(_STEPS):
@@ -293,7 +293,7 @@ def _renewals(fault: Fault, horizon_ns: int) -> Floats | None:
 
 
 def _ending(life: Distribution, ages_ns: Floats) -> Floats:
-    """The probability that a life ends between each two ages, given that it has reached the first."""
+    """The probability that a lifetime ends between each two ages, given that it has reached the first."""
     shares = (np.arange(_GRID) + 0.5) / _GRID
     ended = np.interp(ages_ns, np.r_[0.0, life.quantiles(shares)], np.r_[0.0, shares])
     chances: Floats = np.diff(ended) / (1 - ended[0])

@@ -89,7 +89,7 @@ def _with_nearest(name: str, refusal: str) -> str:
     near = nearest(
         name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GAUGES, *ids, *ids_and_names(known_invariants())]
     )
-    # The nearest key may be nearer still: it was looked for where the rest of the name leads.
+    # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", refusal)
     near = nearest(name, [one for one in (near, key and key[1]) if one])
     return f"there is no {name!r}; did you mean {near!r}?" if near else refusal

@@ -70,7 +70,7 @@ def _hash(path: Path) -> str:
 
 @lru_cache(maxsize=256)
 def _hash_of(path: Path, size: int, mtime_ns: int) -> str:
-    """Remembered while the file has the same size and time of change: a trace may be large, and asked for often."""
+    """Cached while the file has the same size and modification time: a trace may be large, and requested often."""
     summed = sha256()
     with path.open("rb") as file:
         while piece := file.read(_READ_AT_ONCE_BYTES):

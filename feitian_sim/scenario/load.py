@@ -35,7 +35,7 @@ from feitian_sim.scenario.subsystems import SUBSYSTEMS
 from feitian_sim.scenario.sweep import axes_are_valid, with_valid_axes
 from feitian_sim.trust import Trust, trust_level
 
-#: Where published traces lie beside a checkout.
+#: Location of published traces, relative to a checkout.
 _SHARED_DATA = Path("..") / "shared" / "data"
 #: Keys that are often set on the command line. The names of results show them.
 _LABELS = ("seed", "runs", "twin")
@@ -52,7 +52,7 @@ class Loaded:
     path: Path
     #: The folder to which file names in the scenario are relative.
     base_dir: Path
-    #: Where external traces are looked for, in this order.
+    #: Search path for external traces, in order.
     data_dirs: tuple[Path, ...] = ()
     warnings: tuple[Problem, ...] = ()
     #: The classes that it names and that were not imported, each with the reason.
@@ -67,7 +67,7 @@ class Loaded:
     overrides: tuple[str, ...] = ()
     #: The values in the file of the keys that label results.
     own: Mapping[str, Any] = field(default_factory=dict)
-    #: Its inputs as they were when an experiment began; None: as they are.
+    #: Its input hashes at the start of an experiment; None: use the current ones.
     inputs_then: Mapping[str, str] | None = None
 
     @property
@@ -170,7 +170,7 @@ def load_text(text: str, base_dir: Path = Path(), name: str = "scenario", **opti
 
 
 def data_dirs(given: Iterable[str | Path]) -> tuple[Path, ...]:
-    """The folders in which external traces are looked for: ``--data``, ``$FEITIAN_DATA``, ``../shared/data``."""
+    """The search path for external traces: ``--data``, ``$FEITIAN_DATA``, ``../shared/data``."""
     named = [Path(folder) for folder in given]
     if variable := os.environ.get("FEITIAN_DATA"):
         named.append(Path(variable))
@@ -245,7 +245,7 @@ def _line(position: Position | None) -> str:
 
 
 def _forbidden_files(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> Iterator[Problem]:
-    """At ``Trust.NONE``, all the files that the run would be refused, so that they are listed together and early."""
+    """At ``Trust.NONE``, all files that the run may not read, so that they are reported together and early."""
     for name in data_file_names(draft.scenario) if trust_level() is Trust.NONE else ():
         try:
             find_data_file(name, base_dir, folders)
@@ -256,7 +256,7 @@ def _forbidden_files(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) ->
 
 
 def _with_listed_machines(draft: Draft, base_dir: Path, folders: tuple[Path, ...]) -> tuple[Draft, list[Problem]]:
-    """The draft with the machines of ``cluster.machine_list``, and what is wrong with that file."""
+    """The partial scenario with the machines of ``cluster.machine_list``, and the problems of that file."""
     if not draft.sound(("cluster",)):
         return draft, []
     try:

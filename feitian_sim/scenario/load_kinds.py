@@ -80,7 +80,7 @@ def kind_of(load: object, kinds: Iterable[LoadKind]) -> LoadKind | None:
 
 
 def any_of(kinds: Iterable[LoadKind]) -> Any:
-    """The type of a load of any of these kinds, told apart by ``kind``."""
+    """The type of a load of any of these kinds, discriminated by ``kind``."""
     return Annotated[Union[tuple(kind.config for kind in kinds)], Deferred()]  # noqa: UP007
 
 

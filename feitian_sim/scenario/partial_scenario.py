@@ -1,8 +1,8 @@
 """A partial scenario: the sections without errors, which can be checked although others have errors.
 
 All problems are shown at once: those of single values, and those between sections, such as a fault in a rack that does
-not exist. So when pydantic refuses a scenario, the refused keys are left out, and the checks run on the rest. Each
-check asks whether the keys that it reads are :meth:`Draft.sound`.
+not exist. So when pydantic rejects a scenario, the invalid keys are left out, and the checks run on the rest. Each check
+tests the keys that it reads with :meth:`Draft.sound`.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _Config = TypeVar("_Config")
 
 #: Lists of which only the wrong items are left out.
 _LISTS = ("load", "faults", "operations", "expect")
-#: In place of required parts that are wrong; no check looks at them.
+#: Placeholders for required parts that are invalid; no check reads them.
 _STAND_INS: Mapping[str, Any] = {
     "name": "unnamed",
     "duration": "1s",
@@ -119,9 +119,9 @@ def draft_of(source: Source, model: type[Scenario]) -> tuple[Draft | None, list[
 
 
 def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetails]) -> Draft | None:
-    """The draft without the keys that have errors.
+    """The partial scenario without the keys that have errors.
 
-    What cannot stand without them is left out in turn: a section that needs the key, at last a whole part.
+    Whatever is invalid without them is left out in turn: a section that needs the key, and finally a whole part.
     """
     data = copy.deepcopy(source.data)
     unsound: set[KeyPath] = set()
@@ -154,7 +154,7 @@ def _without(source: Source, model: type[Scenario], errors: Sequence[ErrorDetail
 
 
 def _wrong_key(model: type[Scenario], data: Any, error: ErrorDetails) -> KeyPath:
-    """The key to leave out for an error: of a list within a section the whole, because its items belong together."""
+    """The key to leave out for an error. A list within a section is dropped whole: its items belong together."""
     path = locate(model, data, error["loc"]).path or (str(error["loc"][0]),)
     if path[0] in _LISTS or error["type"] == "extra_forbidden":
         return path

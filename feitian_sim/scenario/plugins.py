@@ -1,8 +1,8 @@
-"""A user's own part as ``file.py:Class``, beside the scenario.
+"""Plugins: a user's own part as ``file.py:Class``, beside the scenario.
 
-The file is compiled and run as a module of its own; neither ``sys.modules`` nor ``sys.path`` remembers it, no
-bytecode is written next to it, so that two scenarios with files of the same name do not meet. What goes wrong in
-it, at loading or later inside the simulation, is the user's to mend: a ScenarioError with file, line and remedy.
+The file is compiled and run as a separate module; neither ``sys.modules`` nor ``sys.path`` remembers it, and no bytecode
+is written next to it, so that two scenarios with files of the same name do not conflict. An error in it, at loading or
+later inside the simulation, is the user's to fix: a ScenarioError with file, line and remedy.
 
 :func:`load_class` is the only place where a scenario's code is executed, and it enforces :mod:`feitian_sim.trust`.
 """
@@ -50,7 +50,7 @@ class OwnClass:
 
     @property
     def place(self) -> tuple[str, int]:
-        """The file and the line at which the class begins."""
+        """The file and the line at which the class starts."""
         return str(self.file), getattr(self.made, "__firstlineno__", 0) or self._first_line()
 
     def _first_line(self) -> int:

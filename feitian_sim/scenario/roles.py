@@ -9,7 +9,7 @@ from feitian_sim.operations.rules import added_later
 from feitian_sim.runtime.subsystem import Layout, every_machine
 from feitian_sim.scenario.model import Scenario
 
-# As the servers call them; written here too, since reading a scenario must not load their machinery.
+# The role names of the servers; repeated here, since reading a scenario must not load their machinery.
 MASTER_ROLE = "pangu.master"
 NUWA_ROLE = "nuwa.server"
 PROXY_ROLE = "kuafu.proxy"
@@ -30,7 +30,7 @@ def log_sizes(scenario: Scenario) -> dict[str, int]:
 
 
 def machines_added_later(scenario: Scenario) -> tuple[str, ...]:
-    """Machines that may be absent at the beginning, on which therefore no masters are placed."""
+    """Machines that may be absent at the start, on which therefore no masters are placed."""
     if not scenario.operations:
         return ()
     return added_later(scenario.operations, places(scenario.cluster, _placed(scenario, ())))
@@ -48,7 +48,7 @@ def _placed(scenario: Scenario, later: tuple[str, ...]) -> Mapping[str, tuple[st
 
 
 def bare_machines(scenario: Scenario) -> tuple[str, ...]:
-    """The machines that begin without software, which a subsystem of the scenario installs."""
+    """The machines that start without software, which a subsystem of the scenario installs."""
     layout, configs = _layout(scenario), scenario.configured()
     there = [one for one in scenario.subsystems if one.name in configs]
     return tuple(name for one in there for name in one.bare(configs[one.name], layout))

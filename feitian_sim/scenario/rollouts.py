@@ -1,6 +1,6 @@
-"""The rollouts that the operator's orders in a scenario bring, found without a simulation.
+"""The rollouts that the operator's commands in a scenario cause, planned without a simulation.
 
-It is assumed that each rollout comes to its end, unless a later order turns it back or stops it.
+Each rollout is assumed to complete, unless a later command rolls it back or stops it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from feitian_sim.runtime.subsystem import building_order
 from feitian_sim.scenario.model import Scenario
 from feitian_sim.scenario.roles import roles
 
-#: The place of the first installation, which no order of the scenario asks for.
+#: The index of the initial installation, which no command of the scenario requests.
 DEPLOYMENT = -1
 #: It runs on every machine. No fault can name it, so it is not among the roles of the scenario.
 _NUWA_AGENT = "nuwa.agent"
@@ -24,9 +24,9 @@ _NUWA_AGENT = "nuwa.agent"
 
 @dataclass(frozen=True, slots=True)
 class PlannedRollout:
-    """The rollout of one order. ``order``: its place in ``dayu.orders``, or :data:`DEPLOYMENT`.
+    """The rollout of one command. ``order``: its index in ``dayu.orders``, or :data:`DEPLOYMENT`.
 
-    ``surely_ns``: how long it runs at least, also when its first gate ends it.
+    ``surely_ns``: its minimum duration, even if its first gate ends it.
     """
 
     order: int
@@ -39,19 +39,19 @@ class PlannedRollout:
 
     @property
     def least_ns(self) -> int:
-        """Least time until it ends: until its processes run, and the time before its gates."""
+        """Minimum time until it completes: the start of its processes, plus the soak time before its gates."""
         return self.starts_ns + sum(batch.soak_ns for batch in self.batches)
 
 
 @dataclass(slots=True)
 class RolloutPlans:
-    """The rollouts of all orders in their order, and for each order that is refused the reason."""
+    """The rollouts of all commands in order, and the reason for each rejected command."""
 
     rollouts: list[PlannedRollout] = field(default_factory=list)
     refused: list[tuple[int, PlanRefused]] = field(default_factory=list)
-    #: Orders that are refused unless the rollout before them ends early, with that.
+    #: Commands that are rejected unless the previous rollout ends early, each with that rollout.
     too_soon: list[tuple[int, PlannedRollout]] = field(default_factory=list)
-    #: Rollouts that a later order ends.
+    #: Rollouts that a later command ends.
     cut_short: list[PlannedRollout] = field(default_factory=list)
 
 
@@ -71,7 +71,7 @@ def dayu_roles(scenario: Scenario) -> tuple[Role, ...]:
 
 
 def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
-    """Plan every order of the scenario."""
+    """Plan every command of the scenario."""
     plans = RolloutPlans()
     platform = dayu_roles(scenario)
     modules = tuple(dict.fromkeys(role.module for role in platform))
@@ -129,7 +129,7 @@ def _planned(
 
 
 def _starts_ns(batches: Iterable[Batch], packages: Mapping[tuple[str, str], PackageConfig]) -> int:
-    """Least time until the processes of these batches run, one batch after the other."""
+    """Minimum time until the processes of these batches run, one batch after the other."""
     found = [
         (batch.role, packages[batch.role.partition(".")[0], batch.version])
         for batch in batches

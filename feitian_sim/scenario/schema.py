@@ -1,7 +1,7 @@
 """JSON Schema of a scenario, for editors: completion, hover text and red underlines while typing.
 
-Draft 7, which every editor understands. Editors do not know pydantic's discriminators; each variant is told apart
-by the constant of its ``kind``.
+Draft 7, which every editor understands. Editors do not know pydantic's discriminators; each variant is identified by the
+constant of its ``kind``.
 """
 
 from __future__ import annotations
@@ -25,13 +25,13 @@ class _Generator(GenerateJsonSchema):
 
     def model_schema(self, schema: core_schema.ModelSchema) -> JsonSchemaValue:
         found = super().model_schema(schema)
-        # What such a model wraps may stand there by itself.
+        # The value that such a model wraps may be written directly.
         short = getattr(schema["cls"], "short_for", None)
         return {"anyOf": [found, found["properties"][short]]} if short is not None else found
 
     def function_before_schema(self, schema: core_schema.BeforeValidatorFunctionSchema) -> JsonSchemaValue:
-        # What is read before its model is tried has a short form in text (64MiB for a distribution, one name for
-        # a list of names); the models' own checks are not shorthand.
+        # A field with a before-validator has a short form in text (64MiB for a distribution, one name for a list of
+        # names); the models' own checks are not shorthand.
         inner = super().function_before_schema(schema)
         if schema["schema"]["type"] in {"model", "definitions"} and "oneOf" not in inner:
             return inner if inner.get("type") == "string" else {"anyOf": [inner, {"type": "string"}]}
@@ -49,7 +49,7 @@ def scenario_schema() -> dict[str, Any]:
         "examples": ["shared/cluster.yaml"],
     }
     schema["patternProperties"] = {"^x-": {"description": "A place for anchors; ignored otherwise."}}
-    # A file that extends another may leave out what that one says.
+    # A file that extends another may leave out the keys that the base file sets.
     schema.pop("required", None)
     _tidy(schema)
     return schema

@@ -19,7 +19,7 @@ from feitian_sim.scenario.source.overrides import key_path, put
 from feitian_sim.scenario.source.schema_walk import default_at
 from feitian_sim.scenario.source.yaml_nodes import Source
 
-#: Beyond so many values an axis is only sampled: each is a whole validation.
+#: Maximum number of values of an axis that are checked: each takes a full validation.
 _VALUES_TRIED = 64
 
 

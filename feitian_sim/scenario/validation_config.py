@@ -1,8 +1,8 @@
 """The ``validation:`` section: published numbers, or closed forms, that a scenario must reproduce.
 
-Each entry names a value of the run and the number it is held against, in the unit of the metric: from the
-literature, from a closed form or from an exact solver, and ``source`` says which. What was fitted to reach the
-number is marked ``calibrated``, since a fitted number proves less.
+Each entry names a value of the run and the number that it is compared with, in the unit of the metric: from the
+literature, from a closed form or from an exact solver, and ``source`` says which. What was fitted to reach the number is
+marked ``calibrated``, since a fitted number proves less.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ def _tolerance(value: object) -> object:
 
 
 class TableOracle(StrictModel):
-    """A whole column held against a published file: the simulated value is the largest difference between them."""
+    """A whole column compared with a published file: the simulated value is their largest difference."""
 
     fact: str = Field(min_length=1, description="Kind of fact whose table is compared.", examples=["hardware.flow"])
     key: str = Field(default="id", description="Column that pairs the rows, in both.")
@@ -98,7 +98,7 @@ class RecordedSeries(StrictModel):
     )
 
 
-#: Figures of durability by the methods that give them, each with its unit.
+#: Durability measures, grouped by the methods that compute them, each with its unit.
 OF_LOSSES = {
     "mttdl": "s",
     "any-loss": "",
@@ -121,7 +121,7 @@ _FIGURES = {"plain": OF_LOSSES | OF_RUNS, "counting": OF_LOSSES, "biasing": OF_L
 
 
 class DurabilityEstimate(StrictModel):
-    """A figure of durability over the horizon of the scenario, and the method that gives it."""
+    """A durability measure over the horizon of the scenario, and the method that computes it."""
 
     figure: str = Field(
         description=f"Of losses: {', '.join(OF_LOSSES)}. Of simulated runs: {', '.join(OF_RUNS)}. Of the layout: "
@@ -142,7 +142,7 @@ class DurabilityEstimate(StrictModel):
 
     @property
     def unit(self) -> str:
-        """The unit of the figure."""
+        """The unit of the measure."""
         return _FIGURES[self.method][self.figure]
 
 
@@ -253,7 +253,7 @@ class Published(StrictModel):
 
 
 class ValidationConfig(StrictModel):
-    """A validation: published numbers to stand beside the simulated ones."""
+    """A validation: published numbers to compare with the simulated ones."""
 
     source: str = Field(default="", description="The experiment that is reproduced: authors, title, year, section.")
     quantities: tuple[Published, ...] = Field(min_length=1, description="The published numbers.")

@@ -1,4 +1,5 @@
-"""Shennong, the monitoring system: agents on all machines, one elected master, alarms by rules, analysis and diagnosis.
+"""Shennong, the monitoring system: agents on all machines, one elected master, alarm rules, analysis and diagnosis.
 
-It runs on the machines and links that it watches. It knows what its agents have sent, and nothing else of the simulation.
+It runs on the machines and links that it monitors. It knows what its agents have sent, and nothing else of the
+simulation.
 """

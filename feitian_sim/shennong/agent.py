@@ -1,7 +1,7 @@
-"""The agent of a machine (S2): it sends samples and events to those who have subscribed, and nothing else.
+"""The monitoring agent of a machine (S2): it sends samples and events to subscribers, and nothing else.
 
-It registers with the master, and again with each new one, and gets all subscriptions with the answer. At the end of each
-period of a subscription it sends one note of samples (:mod:`.feeds`, :mod:`.rounds`).
+It registers with the master, and again with each new one, and gets all subscriptions with the reply. At the end of each
+period of a subscription it sends one message of samples (:mod:`.feeds`, :mod:`.rounds`).
 """
 
 from __future__ import annotations
@@ -92,7 +92,7 @@ class AgentServer:
         return Beat(self.machine.name, self.incarnation)
 
     def epoch_in(self, reply: Heard) -> int:
-        """The master's epoch, or 0 if it asks for a new registration."""
+        """The master's epoch, or 0 if the agent must re-register."""
         return reply.epoch
 
     # Subscriptions
@@ -184,7 +184,7 @@ class AgentServer:
     # Events
 
     def _event(self, call: IncomingCall) -> None:
-        """A process of this machine tells of an event: pass it on to those who have subscribed to it."""
+        """Forward an event that a process of this machine reports to its subscribers."""
         event: Event = call.message
         for feed in self._feeds.values():
             if any(fnmatchcase(event.name, pattern) for pattern in feed.subscription.events):

@@ -1,12 +1,12 @@
-"""Alarms: their life from pending over firing to resolved.
+"""Alarm evaluation: the state machine from pending to firing to resolved, with hysteresis and inhibition.
 
-The scores of a rule (:mod:`feitian_sim.shennong.rules`) say whether its condition holds for a subject, or for a group of
-subjects. An alarm is *pending* while the condition has not held for long enough, *firing* after that, and *resolved* when
-the condition has ended. Between two scores the condition stays as it was, until the rule forgets it. An alarm fires only
-at an evaluation with a score: silence proves nothing, except to rules that are about silence.
+The scores of a rule (:mod:`feitian_sim.shennong.rules`) determine whether its condition holds for a subject, or for a
+group of subjects. An alarm is *pending* until the condition has held for long enough, *firing* after that, and *resolved*
+when the condition has ended. Between two scores the condition keeps its state, until it goes stale. An alarm fires only
+at an evaluation with a score: missing samples prove nothing, except to absence rules.
 
-A firing alarm silences those of other rules for the same part of the platform, or for a part within it. An alarm that is
-silenced when it would fire is pending anew. It does not fire, and so it silences none itself.
+A firing alarm inhibits those of other rules for the same part of the platform, or for a part within it. An alarm that is
+inhibited when it would fire restarts its pending period. It does not fire, and so it inhibits no others.
 """
 
 from __future__ import annotations
@@ -24,9 +24,9 @@ from feitian_sim.shennong.rules.rule import Floats, Ints, Rule, RuleOptions, See
 
 Bools = npt.NDArray[np.bool_]
 State = Literal["pending", "firing", "resolved"]
-#: Time of what has not happened.
+#: Sentinel time for an event that has not happened.
 _NEVER = -1
-#: For each way of grouping what an alarm is about, and the parts of the platform in which that is.
+#: By grouping: the column with an alarm's subject, then those with the parts of the platform that contain it.
 _PARTS: Mapping[str | None, tuple[str, ...]] = {
     None: ("names", "machines", "racks", "roles"),
     "machine": ("machines", "racks"),
@@ -37,8 +37,11 @@ _PARTS: Mapping[str | None, tuple[str, ...]] = {
 
 @record
 class Alarm:
-    """Alarm of a rule for one subject. ``since_ns``: when its condition began to hold; ``value``: the score then, or the
-    share of the members of a group; ``fired_ns``: 0 while it is pending."""
+    """Alarm of a rule for one subject.
+
+    ``since_ns``: when its condition started to hold; ``value``: the score then, or the share of the members of a group;
+    ``fired_ns``: 0 while it is pending.
+    """
 
     rule: str
     subject: str
@@ -49,10 +52,10 @@ class Alarm:
 
 
 class AlarmBook:
-    """The alarms of all rules. It is pure: a monitor evaluates it, and tells what has changed.
+    """Alarm evaluator for all rules. It is pure: a monitor calls it, and reports the changes.
 
-    ``kept`` are alarms that fire since before this book began. They go on until their rule can tell that their condition
-    has ended, or forgets them.
+    ``kept`` are alarms inherited from an earlier evaluator. They keep firing until their rule finds that their condition
+    has ended, or they go stale.
     """
 
     def __init__(self, rules: Sequence[Rule], kept: Iterable[Alarm] = ()) -> None:
@@ -60,7 +63,7 @@ class AlarmBook:
         self._names = [rule.name for rule in rules]
         self._silencers = silencers(rules)
         by_name = {rule.name: rule for rule in rules}
-        # Rules that silence others are evaluated before them.
+        # Rules that inhibit others are evaluated before them.
         self._alarms = {
             name: _RuleAlarms(by_name[name], [alarm for alarm in kept if alarm.rule == name])
             for name in TopologicalSorter(self._silencers).static_order()
@@ -77,8 +80,7 @@ class AlarmBook:
         return tuple(alarm for name in self._names for alarm in self._alarms[name].pending())
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> list[Alarm]:
-        """Evaluate rules by what each has seen; the result are the alarms that have fired or are resolved now, in the
-        order of the rules and of their subjects."""
+        """Evaluate each rule on its samples; returns the alarms that just fired or resolved, by rule and subject."""
         changed = {
             name: alarms.evaluate(now_ns, seen[name], self._silenced(name))
             for name, alarms in self._alarms.items()
@@ -87,12 +89,12 @@ class AlarmBook:
         return [alarm for name in self._names for alarm in changed.get(name, ())]
 
     def _silenced(self, name: str) -> Set[str]:
-        """The parts of the platform whose alarms of this rule do not fire."""
+        """The parts of the platform for which this rule's alarms are inhibited."""
         return {alarm.subject for other in self._silencers[name] for alarm in self._alarms[other].firing()}
 
 
 def silencers(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
-    """For each rule the rules that silence it."""
+    """For each rule, the rules that inhibit it."""
     rules = tuple(rules)
     return {rule.name: [other.name for other in rules if rule.name in other.silences] for rule in rules}
 
@@ -105,7 +107,7 @@ class _RuleAlarms:
         self._judge = rule.judge()
         self._sign = 1.0 if rule.above is not None else -1.0
         self._limit, self._clear = (self._sign * limit for limit in rule.limits())
-        #: Alarms from before whose subjects were not seen yet, and when the first subject was.
+        #: Inherited alarms whose subjects have not appeared yet, and when the first subject appeared.
         self._kept = {alarm.subject: alarm for alarm in kept}
         self._first_ns = _NEVER
         self._subjects: Subjects | None = None
@@ -114,7 +116,7 @@ class _RuleAlarms:
         #: Whether the condition holds for a subject by its last score, and when that was.
         self._inside: Bools = np.zeros(0, dtype=np.bool_)
         self._scored_ns: Ints = np.zeros(0, dtype=np.int64)
-        #: For each alarm its subject, and the parts of the platform in which that is.
+        #: For each alarm its subject, and the parts of the platform that contain it.
         self._within: list[tuple[str, ...]] = []
         self._since_ns: Ints = np.zeros(0, dtype=np.int64)
         self._fired_ns: Ints = np.zeros(0, dtype=np.int64)
@@ -131,7 +133,7 @@ class _RuleAlarms:
         return (self._alarm(row, "pending") for row in rows.tolist())
 
     def evaluate(self, now_ns: int, seen: Seen, silenced: Set[str]) -> list[Alarm]:
-        """Take new scores into account. Alarms for what is within a part of ``silenced`` do not fire."""
+        """Evaluate new scores. Alarms for subjects within a part in ``silenced`` are inhibited."""
         if seen.subjects is not self._subjects:
             self._add(seen.subjects, now_ns)
         holds, values, is_told = self._conditions(self._judge.scores(seen), now_ns)
@@ -152,7 +154,7 @@ class _RuleAlarms:
         return changed + self._forgotten(now_ns)
 
     def _scores(self, seen: Seen) -> Floats:
-        """The scores of the rule. Raises ScenarioError if a class of the user's own gives something else."""
+        """The scores of the rule. Raises ScenarioError if a user-defined class returns something else."""
         scores = getattr(self._judge, "scores", lambda _: None)(seen)
         if not isinstance(scores, np.ndarray) or scores.shape != (len(seen.subjects),) or scores.dtype.kind != "f":
             found = f"an array of shape {scores.shape}" if isinstance(scores, np.ndarray) else type(scores).__name__
@@ -176,7 +178,7 @@ class _RuleAlarms:
         return shares >= self._rule.share, shares, np.bincount(self._alarm_of, is_scored, count) > 0
 
     def _add(self, subjects: Subjects, now_ns: int) -> None:
-        """Make rows for new subjects, and find the alarms from before that are theirs."""
+        """Add rows for new subjects, and attach their inherited alarms."""
         self._subjects = subjects
         if self._first_ns == _NEVER:
             self._first_ns = now_ns
@@ -195,7 +197,7 @@ class _RuleAlarms:
                 self._inside[members:] |= self._alarm_of[members:] == row
 
     def _forgotten(self, now_ns: int) -> list[Alarm]:
-        """Alarms from before whose subjects did not appear in time."""
+        """Resolve the inherited alarms whose subjects did not appear in time."""
         if not self._kept or now_ns - self._first_ns < self._rule.forget:
             return []
         kept, self._kept = self._kept, {}

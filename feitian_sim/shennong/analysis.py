@@ -1,7 +1,7 @@
-"""AnalysisService (S5): figures of the whole cluster over time, and the part that is probably at fault.
+"""AnalysisService (S5): cluster-wide metrics over time, and root cause analysis.
 
-It keeps every sample of a few figures for a while, and answers with totals, percentiles and the largest subjects. It
-hears of alarms by events. When they have settled, it names the parts that explain them best (:mod:`.diagnosis`).
+It retains every sample of a few metrics for a while, and answers queries with totals, percentiles and the top subjects.
+It receives alarms as events. When they have settled, it names the parts that explain them best (:mod:`.diagnosis`).
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from feitian_sim.shennong.subscriber import Subscriber
 
 SERVICE = "shennong.analysis"
 ELECTION = "/shennong.analysis/servers/"
-#: The suspects that it names, at most.
+#: Maximum number of suspects that it names.
 _NAMED = 3
 
 #: Samples of all subjects at one instant.
@@ -59,7 +59,7 @@ class Analysis:
     def __init__(self, tables: dict[str, SeriesTable], config: AnalysisConfig, changed: Callable[[], object]) -> None:
         self.tables = tables
         most = max(1, config.keep // config.period)
-        #: The samples of each figure, the newest last.
+        #: The samples of each metric, the newest last.
         self.history: dict[str, deque[Sample]] = {figure: deque(maxlen=most) for figure in config.figures}
         self.subjects: dict[str, Subjects] = {}
         #: The alarms that fire, by rule and subject.
@@ -77,7 +77,7 @@ class Analysis:
         self._changed()
 
     def answer(self, asked: AskFigure) -> FigureOverTime:
-        """A figure over time. Raises ValueError for a figure or a statistic that there is not."""
+        """A metric over time. Raises ValueError for an unknown metric or statistic."""
         if asked.figure not in self.history:
             raise ValueError(f"{asked.figure!r} is not kept ({', '.join(self.history)})")
         kept = [one for one in self.history[asked.figure] if asked.since_ns <= one[0] < asked.until_ns]
@@ -119,12 +119,12 @@ class AnalysisServer(Subscriber[Analysis]):
         self.serve(AskFigure, self._ask, ASK)
 
     def elected(self) -> None:
-        """Read which alarms fire, then subscribe. The first begins with the cell (:meth:`begin`)."""
+        """Read which alarms fire, then subscribe. The first leader starts with the cell (:meth:`begin`)."""
         if self.sim.now:
             VersionedFile(self.client, PATH).read(partial(self._read, self.epoch))
 
     def begin_with_cell(self) -> None:
-        """Begin as the leader that has collected since before time 0."""
+        """Start as the leader that has collected since before time 0."""
         self.collect_from_now(self.begin())
 
     def _read(self, epoch: int, answer: Answer) -> None:
@@ -141,15 +141,15 @@ class AnalysisServer(Subscriber[Analysis]):
         self._settle(term)
 
     def begin(self) -> Analysis:
-        """Keep figures, and hear of alarms, from now on."""
+        """Start retaining metrics and receiving alarms."""
         term = Analysis(self.tables_for(self.subscriptions), self._config, lambda: self._settle(term))
         self.term = term
         return term
 
-    # Figures
+    # Metrics
 
     def collect_from_now(self, term: Analysis) -> None:
-        """Agents have been told to send samples: take the first at the end of the present period."""
+        """Schedule the next collection for the end of the current period, once the agents are subscribed."""
         period_ns, now_ns = self._config.period, self.sim.now
         next_ns = ((now_ns + self._ahead_ns) // period_ns + 1) * period_ns - self._ahead_ns
         self.process.later(next_ns - now_ns, self._collect, term)
@@ -186,7 +186,7 @@ class AnalysisServer(Subscriber[Analysis]):
     # Diagnosis
 
     def _settle(self, term: Analysis) -> None:
-        """The alarms have changed: look for their cause when they have been the same for a while."""
+        """Debounce a change of alarms: diagnose once they have been stable for a while."""
         if term.settling is not None:
             term.settling.cancel()
         term.settling = self.process.later(self._config.settle, self._diagnose, term)
@@ -199,6 +199,6 @@ class AnalysisServer(Subscriber[Analysis]):
         if named != term.named:
             term.named = named
             for suspect in suspects:
-                # Suspects that explain as much have the same rank.
+                # Suspects with equal scores have the same rank.
                 rank = 1 + sum(other.score > suspect.score for other in suspects)
                 self.sim.emit(Diagnosed(suspect.part, suspect.kind, rank, suspect.reason))

@@ -1,8 +1,8 @@
-"""Client of the agent: how any process gives it numbers and tells it of events.
+"""Client of the monitoring agent: how any process exports gauges and reports events.
 
-A process gives a number with :meth:`feitian_sim.hardware.Daemon.give`: it is read when somebody has subscribed to it, and
-costs nothing before. An event is told again until the agent of the machine has taken it, which passes it on to those
-who have subscribed to its name.
+A process exports a gauge with :meth:`feitian_sim.hardware.Daemon.give`: it is read only when it has a subscriber, and
+costs nothing before. An event is retried until the machine's agent has acknowledged it. The agent forwards it to the
+subscribers of its name.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _CALL_NS = 2 * SECOND
 
 
 def tell(endpoint: Endpoint, event: Event, on_taken: Callable[[], object] = lambda: None) -> None:
-    """Tell the agent of this machine of an event. It is taken once for each source and number."""
+    """Report an event to the agent of this machine. Events are deduplicated by source and number."""
 
     def attempt(on_reply: Callable[[object], object], on_error: Callable[..., object]) -> None:
         endpoint.call(agent_at(endpoint.machine.name), event, _CALL_NS, on_reply, on_error)

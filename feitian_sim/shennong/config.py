@@ -1,4 +1,4 @@
-"""Shennong's part of the scenario: who watches, how often, and by which rules."""
+"""Shennong's part of the scenario: its servers, sampling periods and alarm rules."""
 
 from __future__ import annotations
 
@@ -99,7 +99,7 @@ class ShennongConfig(StrictModel):
         periods = {"period": self.period, "analysis.period": self.analysis.period}
         periods |= {f"rules[{place}].period": rule.period or self.period for place, rule in enumerate(self.rules)}
         for name, period_ns in periods.items():
-            # One that is shorter than the interval is refused with its line.
+            # A period shorter than the interval is rejected elsewhere, with its line number.
             if period_ns > self.inspect and period_ns % self.inspect:
                 interval = format_duration(self.inspect)
                 raise ValueError(f"{name} must be a multiple of inspect, {interval}: there are no samples in between")

@@ -8,24 +8,24 @@ from feitian_sim.shennong.messages import Samples
 
 
 class Costs:
-    """Running totals of samples: notes, numbers, bytes, processor time and lag."""
+    """Running totals of sampling: messages, samples, bytes, CPU time and lag."""
 
     def __init__(self, sim: Simulation, machines: int) -> None:
         self._sim = sim
         self._machines = machines
         self._messages = self._samples = self._sent_bytes = self._arrived = self._lag_ns = 0
-        #: Processor time of agents and subscribers.
+        #: CPU time of agents and subscribers.
         self.cpu_ns = 0
         sim.probes.append(self._tell)
 
     def sent(self, samples: int, size_bytes: int) -> None:
-        """An agent sends a note with so many samples."""
+        """Count a message with ``samples`` samples that an agent sends."""
         self._messages += 1
         self._samples += samples
         self._sent_bytes += size_bytes
 
     def arrived(self, samples: Samples) -> None:
-        """A subscriber has got a note of samples."""
+        """Count a message of samples that a subscriber has received."""
         self._arrived += 1
         self._lag_ns += self._sim.now - samples.taken_ns
 

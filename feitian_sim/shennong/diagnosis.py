@@ -29,7 +29,7 @@ HIT_RATIO_MIN = 0.75
 
 
 class _Reach(IntEnum):
-    """Reach of a part's failure. Of two parts that explain as much, the one with the smaller reach is named."""
+    """Blast radius of a part's failure. Of two parts that explain equally much, the smaller radius wins."""
 
     ITSELF = 0
     DISK = 1
@@ -58,8 +58,8 @@ _Group = tuple[_Reach, str]
 class Suspect:
     """A part that is probably at fault. ``score``: the share of the parts with alarms that its failure explains.
 
-    ``kind``: disk, process, machine, rack, power, switch or role. A rack stands for its switch and its power, which
-    cannot be told from each other while nothing in the rack answers.
+    ``kind``: disk, process, machine, rack, power, switch or role. A rack represents its switch and its power, which are
+    indistinguishable while nothing in the rack answers.
     """
 
     part: str
@@ -111,7 +111,7 @@ class Dependencies:
 
     def size(self, group: _Group, sort: str) -> int:
         """Number of parts of one sort in a group."""
-        # A disk is one, and so is the process of each role that uses it.
+        # A disk's group has one disk, and one process of each role that uses it.
         return 1 if group[0] is _Reach.DISK else max(1, self._sizes[group, sort])
 
 
@@ -121,7 +121,7 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
     groups = _groups_with_alarms(subjects, parts)
     counts = {group: _counts(group, members, parts) for group, members in groups.items()}
     unexplained = set(subjects)
-    # By what each explains at most: that only gets less, so the first whose number is still right is the best of all.
+    # Lazy greedy search by coverage: it only decreases, so the first entry whose count is still correct is the best.
     queue = [(-len(groups[group]), group) for group, found in counts.items() if _ratio(found) >= HIT_RATIO_MIN]
     heapify(queue)
     suspects = []
@@ -138,7 +138,7 @@ def diagnose(alarms: Sequence[Alarm], parts: Dependencies) -> list[Suspect]:
 
 
 def _unit(group: _Group, subject: str) -> tuple[str, str]:
-    """The sort and the name as which a part counts in a group: in that of a rack, its machine."""
+    """The sort and name under which a part counts in a group: in a rack's group it counts as its machine."""
     is_on_machine = group[0] >= _Reach.RACK and "/" in place_of(subject)
     return ("machine", place_of(subject)) if is_on_machine else (sort_of(subject), subject)
 
@@ -159,7 +159,7 @@ def _groups_with_alarms(subjects: Sequence[str], parts: Dependencies) -> dict[_G
 
 
 def _counts(group: _Group, members: Sequence[str], parts: Dependencies) -> dict[str, tuple[int, int]]:
-    """For each sort with alarms: how many of the group have some, and how many there are."""
+    """For each sort with alarms: the number of group members with alarms, and the number of all members."""
     found = Counter(sort for sort, _ in dict.fromkeys(_unit(group, member) for member in members))
     return {sort: (number, parts.size(group, sort)) for sort, number in found.items()}
 

@@ -7,9 +7,9 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("shennong.watched")
 class Watched(Fact):
-    """A rule is in force from the beginning. ``means``: the kinds of faults that it is meant to notice, with commas.
+    """A rule is in force from the start. ``means``: the fault kinds that it should detect, comma-separated.
 
-    ``rule_kind`` and ``limit`` are as the scenario says; ``scope`` is what it groups subjects by, or empty.
+    ``rule_kind`` and ``limit`` are as in the scenario; ``scope`` is what it groups subjects by, or empty.
     """
 
     rule: str
@@ -26,8 +26,8 @@ class Watched(Fact):
 class AlarmFired(Fact):
     """An alarm was raised. ``subject``: a machine, a disk, a process, a rack or a role.
 
-    ``since_ns``: when its condition began to hold; ``fired_ns``: the judgement by which it fires, which is recorded
-    before anybody is told.
+    ``since_ns``: when its condition started to hold; ``fired_ns``: the time of the evaluation that fired it, which is
+    persisted before any notification.
     """
 
     rule: str
@@ -107,9 +107,9 @@ class Followed(Fact):
 
 @fact("shennong.cost", canonical=False)
 class Cost(Fact):
-    """Running totals of what monitoring costs: samples, their messages and bytes, processor time, and lag.
+    """Running totals of the cost of monitoring: samples, their messages and bytes, CPU time, and lag.
 
-    ``lag_ns``: the sum over the messages that have arrived of the time from the sample to the arrival.
+    ``lag_ns``: the time from sampling to arrival, summed over the messages that have arrived.
     """
 
     machines: int
@@ -123,7 +123,7 @@ class Cost(Fact):
 
 @fact("shennong.figure_seen", canonical=False)
 class FigureSeen(Fact):
-    """A figure over the whole cluster, as the analysis service knows it: totals, percentiles and the largest."""
+    """A metric over the whole cluster, as the analysis service knows it: totals, percentiles and the maximum."""
 
     figure: str
     subjects: int

@@ -1,7 +1,7 @@
 """Feeds: what an agent sends for one subscription, from what the Inspector has read.
 
-The Inspector reads each figure once every ``inspect``, for all subscriptions. At the end of its period a feed makes one
-value of the readings, for each subject.
+The Inspector reads each metric once every ``inspect``, for all subscriptions. At the end of its period a feed aggregates
+the readings into one value for each subject.
 """
 
 from __future__ import annotations
@@ -11,12 +11,12 @@ from collections.abc import Callable, Sequence
 
 from feitian_sim.shennong.messages import Subscription
 
-#: The values of each figure that an agent has read, one for each subject.
+#: The values of each metric that an agent has read, one for each subject.
 Reading = dict[str, list[float]]
 
 
 class Feed:
-    """The samples of one subscription from one agent. ``places``: for each wanted figure, which subjects (None: all)."""
+    """The samples of one subscription from one agent. ``places``: the subjects of each wanted metric (None: all)."""
 
     def __init__(self, subscription: Subscription, places: Sequence[Sequence[int] | None], intervals: int) -> None:
         self.subscription = subscription
@@ -25,11 +25,11 @@ class Feed:
         self._wanted = [(one.figure, of, one.aggregate) for one, of in zip(subscription.wanted, places, strict=True)]
         self._intervals = intervals
         self._readings: list[list[list[float]]] = []
-        #: Notes sent so far.
+        #: Messages sent so far.
         self.number = 0
 
     def samples(self, reading: Reading, interval: int) -> tuple[float, ...] | None:
-        """Take a reading into account; what is to be sent, if the period ends with this interval."""
+        """Add a reading; returns the samples to send if the period ends with this interval."""
         columns = [
             reading[figure] if places is None else [reading[figure][place] for place in places]
             for figure, places, _ in self._wanted

@@ -1,7 +1,7 @@
-"""Figures: the numbers that the Inspector of a machine can read, of the machine, of its disks and of its processes.
+"""Monitoring metrics: what the Inspector of a machine can read of the machine, its disks and its processes.
 
-A *subject* is what a figure is of: a machine (``r3/m12``), a disk (``r3/m12/d0``), or a process
-(``pangu.chunkserver@r3/m12``). Beside the figures of this table a process may give numbers of its own under any other
+A *subject* is what a metric measures: a machine (``r3/m12``), a disk (``r3/m12/d0``), or a process
+(``pangu.chunkserver@r3/m12``). Besides the metrics of this table, a process may export its own gauges under any other
 name (``pangu.chunks_at_risk_count``); their subject is the process.
 """
 
@@ -12,13 +12,13 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Literal
 
-#: What a figure is of.
+#: The sort of subject that a metric measures.
 Of = Literal["machine", "disk", "process"]
 
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """Figure of a machine, a disk or a process; ``definition`` says how it is measured."""
+    """Metric of a machine, a disk or a process; ``definition`` says how it is measured."""
 
     name: str
     unit: str
@@ -26,7 +26,7 @@ class Figure:
 
     @property
     def of(self) -> Of:
-        """The sort of its subjects, which is the first part of its name. Servers give numbers under other names."""
+        """The sort of its subjects, which is the first part of its name. Servers export gauges under other names."""
         part = self.name.partition(".")[0]
         return part if part in ("machine", "disk") else "process"  # type: ignore[return-value]
 
@@ -82,10 +82,10 @@ _ALL = (
     Figure("process.failed_calls_ratio", "", "Share of the calls by the process that failed, of those that ended."),
 )
 
-#: All figures by name.
+#: All metrics by name.
 FIGURES: Mapping[str, Figure] = MappingProxyType({figure.name: figure for figure in _ALL})
 
 
 def subject_of(figure: str) -> Of:
-    """The sort of a figure's subjects. Numbers that are not in the table are given by processes."""
+    """The sort of a metric's subjects. Names that are not in the table are gauges exported by processes."""
     return FIGURES[figure].of if figure in FIGURES else "process"

@@ -1,8 +1,8 @@
-"""The Inspector of a machine: reads the figures of the machine, of its disks and of its processes.
+"""The Inspector of a machine: reads the metrics of the machine, of its disks and of its processes.
 
-It reads what the machine's operating system knows (:mod:`feitian_sim.hardware.accounts`) and the numbers that processes
-give of themselves (:meth:`feitian_sim.hardware.Daemon.give`). The operating system counts from the start, so each
-:class:`Reader` remembers what it has read, and gives what has come since.
+It reads the operating system's counters (:mod:`feitian_sim.hardware.accounts`) and the gauges that processes export
+(:meth:`feitian_sim.hardware.Daemon.give`). The counters are cumulative, so each :class:`Reader` remembers its last
+reading and returns the change since.
 """
 
 from __future__ import annotations
@@ -30,12 +30,12 @@ class _Process:
         self.account = account
 
 
-#: Gives a level or a counter of a machine, a disk or a process as it is now.
+#: Returns the current value of a level or a counter of a machine, a disk or a process.
 Gauge = Callable[[Any], float]
 
 
 class Reader(Protocol):
-    """Reads one figure of all its subjects on a machine."""
+    """Reads one metric of all its subjects on a machine."""
 
     def read(self, now_ns: int) -> list[float]:
         """The value of each subject since the last call, or since the reader was made; NaN for a mean over nothing."""
@@ -108,7 +108,7 @@ class _Rates(_Increases):
 
 
 class _Means(_Increases):
-    """Reader of the increase of counters for each step of others; ``unit``: the increase that counts as 1."""
+    """Reader of means: the increase of a counter per step of another; ``unit``: the increase that counts as 1."""
 
     __slots__ = ("_steps", "_steps_before", "_unit")
 
@@ -186,7 +186,7 @@ class Inspector:
         self._processes = tuple(roles.values())
 
     def subjects(self, figure: str) -> tuple[str, ...]:
-        """The names of what this machine has of the figure's subjects; none for a number that no process here gives."""
+        """The names of the metric's subjects on this machine; none for a gauge that no process here exports."""
         of = subject_of(figure)
         if of == "machine":
             return (self._machine.name,)
@@ -195,14 +195,14 @@ class Inspector:
         return tuple([f"{process.daemon.role}@{self._machine.name}" for process in self._of(figure)])
 
     def _of(self, figure: str) -> Sequence[Any]:
-        """The machine, its disks, its processes, or those that give this number."""
+        """The machine, its disks, its processes, or the processes that export this gauge."""
         if figure not in FIGURES:
             return [process for process in self._processes if figure in process.daemon.numbers]
         parts = {"machine": (self._machine,), "disk": self._machine.disks, "process": self._processes}
         return parts[FIGURES[figure].of]
 
     def reader(self, figure: str) -> Reader:
-        """A reader of the figure with a value for each of :meth:`subjects`; it begins to count now."""
+        """A reader of the metric with a value for each of :meth:`subjects`; it starts counting now."""
         subjects = self._of(figure)
         if figure not in FIGURES:
             return _Levels(lambda process: _given(process.daemon, figure), subjects)

@@ -1,7 +1,7 @@
-"""Invariants of monitoring: what alarms rest on, what outlives a master, and what must be noticed.
+"""Invariants of monitoring: the evidence for alarms, what survives a master failover, and what must be detected.
 
-They judge by notes of samples that were sent and taken into account, and by machines that went down and came up. What the
-samples say is judged by tests, since only the rules know it.
+They check the sample messages that were sent and counted, and the machines that went down and came up. The sample values
+are checked by tests, since only the rules see them.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from feitian_sim.shennong import facts
 
 _NEEDS = ("shennong",)
-#: Rules whose condition is silence itself.
+#: Rules whose condition is the absence of samples.
 _OF_SILENCE = ("absence",)
 
 
@@ -55,7 +55,7 @@ class SamplesCountOnce(Invariant):
 
 
 class AlarmsRestOnSamples(Invariant):
-    """SN2: the ground of an alarm."""
+    """SN2: the evidence for an alarm."""
 
     id = "SN2"
     name = "shennong.alarms-justified"
@@ -69,7 +69,7 @@ class AlarmsRestOnSamples(Invariant):
         # When samples of each machine were taken into account.
         self._counted_ns: dict[str, list[int]] = {}
         self._firing: dict[tuple[str, str], None] = {}
-        # Machines that the operator has ever taken out of service: their silence is no alarm any more.
+        # Machines that the operator has ever taken out of service: their missing samples no longer raise an alarm.
         self._excused: dict[str, None] = {}
 
     @on("operations.ordered")
@@ -134,7 +134,7 @@ class SubscriptionsOutliveTheMaster(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self._kept: dict[str, None] = {}
-        # By epoch: what was kept when the master of this epoch began to serve.
+        # By epoch: the stored subscriptions when the master of this epoch started to serve.
         self._inherited: dict[int, tuple[str, ...]] = {}
 
     @on("shennong.subscribed")
@@ -157,7 +157,7 @@ class SubscriptionsOutliveTheMaster(Invariant):
 
 
 class SilenceIsNoticed(Invariant):
-    """SN4: what the alarms of silent machines say in the end."""
+    """SN4: absence alarms eventually match the machines that are down."""
 
     id = "SN4"
     name = "shennong.down-machines-detected"
@@ -209,7 +209,7 @@ class SilenceIsNoticed(Invariant):
         return not self._silences or not self._wrong(self._from_ns)
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the alarms of silence."""
+        """Check the absence alarms."""
         if not self._silences or now_ns < self._from_ns + self._bound_ns or self._recoverable.why_not():
             return
         self.evaluated += 1
@@ -230,7 +230,7 @@ class SilenceIsNoticed(Invariant):
 
 
 class DashboardsAreFresh(AnsweredAgain):
-    """SN5: NW15 for questions to Shennong, whose figures must be recent, too."""
+    """SN5: NW15 for queries to Shennong, whose metrics must also be fresh."""
 
     id = "SN5"
     name = "shennong.dashboards-fresh"
@@ -250,7 +250,7 @@ class DashboardsAreFresh(AnsweredAgain):
             self.broken(now_ns, f"the figure {asked.argument} has had no sample {since}")
 
     def settled(self, now_ns: int) -> bool:
-        """Figures are judged only after the bound."""
+        """Metrics are checked only after the bound."""
         return now_ns >= self._from_ns and super().settled(now_ns)
 
 

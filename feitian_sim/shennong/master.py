@@ -80,7 +80,7 @@ class MasterServer(ElectedServer[MasterTerm]):
     def __init__(self, parts: CellParts, machine: Machine) -> None:
         process = parts.process(machine, MASTER_ROLE, MASTER_PORT)
         super().__init__(process, parts.masters, "not the elected master of Shennong")
-        #: Called when a term has begun or ended.
+        #: Called when a term has started or ended.
         self.on_turn: Callable[[], object] = lambda: None
         self._sim = parts.sim
         self.serve(Hello, self._hello, BE_HEARD)
@@ -93,7 +93,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         if self._sim.now:
             self._file.read(partial(self._read, self.epoch))
         else:
-            # What it knows since before time 0 is said by the cell.
+            # The cell fills in the state from before time 0.
             self.term = MasterTerm(self.epoch, {})
 
     def _read(self, epoch: int, answer: Answer) -> None:
@@ -111,7 +111,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self.on_turn()
 
     def ended(self, term: MasterTerm) -> None:
-        """Say that it no longer serves."""
+        """Emit that it no longer serves."""
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self.on_turn()
 
@@ -135,7 +135,7 @@ class MasterServer(ElectedServer[MasterTerm]):
             self._write(term)
 
     def _write(self, term: MasterTerm) -> None:
-        """Write all that was asked for into the file; what is asked meanwhile waits for the next write."""
+        """Write all pending subscriptions to the file; requests that arrive meanwhile wait for the next write."""
         term.is_writing = True
         asked, term.waiting = term.waiting, []
         after = term.subscriptions | {call.message.subscription.name: call.message.subscription for call in asked}
@@ -157,7 +157,7 @@ class MasterServer(ElectedServer[MasterTerm]):
         self._file.write(to_bytes(after), written)
 
     def keep(self, term: MasterTerm, after: dict[str, Subscription], changed: list[Subscription]) -> None:
-        """These subscriptions are in the file: tell all agents."""
+        """Apply subscriptions that are now in the file, and notify all agents."""
         term.subscriptions = after
         term.version += 1
         for one in changed:

@@ -9,19 +9,18 @@ from feitian_sim.shennong.alarms import Alarm
 _CELL = "shennong://cell"
 #: What the master, agents and subscribers serve to the platform's modules.
 BE_HEARD = Need("call", f"{_CELL}/.modules")
-#: To ask the analysis service.
+#: Permission to query the analysis service.
 ASK = Need("read", f"{_CELL}/figures")
 
 _HEADER_BYTES = 64
-#: A sample on the wire: a number without its name, which the subscription says.
+#: Size of a sample on the wire: a value without its name, which follows from the subscription.
 _SAMPLE_BYTES = 8
 _TEXT_BYTES = 32
 
 
 @record
 class Wanted:
-    """A figure that a subscriber wants, of the subjects that ``where`` selects: a pattern of names, machines, racks or
-    roles.
+    """A subscribed metric, of the subjects that ``where`` selects: a pattern of names, machines, racks or roles.
 
     ``aggregate``: what is sent of the samples of a period: their ``mean``, ``max``, ``min`` or ``sum``, or the ``last``.
     """
@@ -33,9 +32,9 @@ class Wanted:
 
 @record
 class Subscription:
-    """A subscription, by its name: figures that are sent each period, and events that are sent at once.
+    """A named subscription: metrics that are sent each period, and events that are sent at once.
 
-    ``events``: names of events, with * and ?. ``address``: the process that gets them.
+    ``events``: names of events, with * and ?. ``address``: the process that receives them.
     """
 
     name: str
@@ -59,7 +58,7 @@ class Subscribe:
 
 @record
 class Kept:
-    """Master to subscriber: the subscription is kept, and the agents are told."""
+    """Master to subscriber: the subscription is stored, and the agents are notified."""
 
     version: int
 
@@ -74,7 +73,7 @@ class Hello:
 
 @record
 class Beat:
-    """Agent to master: it lives."""
+    """Agent to master: heartbeat."""
 
     machine: str
     incarnation: int
@@ -104,10 +103,10 @@ class Orders:
 
 @record
 class Samples:
-    """Agent to subscriber: the samples of one period, in the order in which the subscription names the figures.
+    """Agent to subscriber: the samples of one period, in the order of the subscription's metrics.
 
-    ``clock_ns``: the machine's clock. ``number`` counts the notes of one incarnation to one subscription. ``taken_ns`` is
-    the simulated time; only measurements of the lag read it.
+    ``clock_ns``: the machine's clock. ``number`` counts the messages of one incarnation to one subscription. ``taken_ns``
+    is the simulated time; only measurements of the lag read it.
     """
 
     machine: int
@@ -128,7 +127,7 @@ class Samples:
 class Event:
     """Process to the agent of its machine, and agent to subscriber: something happened to ``subject``.
 
-    ``source`` and ``number`` identify the event: it is taken once, however often it arrives.
+    ``source`` and ``number`` identify the event, so that duplicates are dropped.
     """
 
     name: str
@@ -145,12 +144,12 @@ class Event:
 
 @record
 class Taken:
-    """The answer to orders and events."""
+    """Acknowledgement of :class:`Orders` and of events."""
 
 
 @record
 class AskFigure:
-    """User to analysis service: a figure over time.
+    """User to analysis service: query a metric over time.
 
     ``statistic``: total, mean, largest, p50, p99 or another percentile. ``top``: how many of the largest subjects are
     named, by their mean.
@@ -165,7 +164,7 @@ class AskFigure:
 
 @record
 class FigureOverTime:
-    """Analysis service to user: when, how much, and the largest subjects with their means."""
+    """Analysis service to user: times, values, and the largest subjects with their means."""
 
     times_ns: tuple[int, ...]
     values: tuple[float, ...]

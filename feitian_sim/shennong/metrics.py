@@ -1,10 +1,10 @@
-"""Metrics of Shennong: how well alarms agree with the faults that happened, and what monitoring costs.
+"""Metrics of Shennong: precision and recall of alarms against the injected faults, and the cost of monitoring.
 
-Which alarm belongs to which fault, and which faults it notices, is said in :mod:`.truth`. An alarm is *true* when it
-belongs to a fault of any kind. For one kind of faults (``shennong.recall_ratio[disk-slow]``) only the rules that mean
-this kind count. Each false alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot
-raise its precision by repeating itself. Faults and alarms of the warm-up are left out, except false alarms that keep
-firing. So are faults without effect (``faults.absorbed``), which cannot be noticed, and what operators do on purpose.
+:mod:`.truth` defines which alarm belongs to which fault, and which faults it detects. An alarm is *true* when it belongs
+to a fault of any kind. For one fault kind (``shennong.recall_ratio[disk-slow]``) only the rules meant to detect it count.
+Each false alarm counts, but the true alarms of one rule for one fault count once, so that a rule cannot raise its
+precision by repeating itself. Faults and alarms of the warm-up are left out, except false alarms that keep firing. So are
+faults without effect (``faults.absorbed``), which cannot be detected, and planned operations.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ _S_PER_DAY = 86_400.0
 
 
 def _by_fault_kind(tables: Tables) -> dict[str, Tables]:
-    """The tables for each kind of faults that happened or that a rule is meant to notice."""
+    """The tables for each fault kind that occurred or that a rule is meant to detect."""
     if not tables.count("shennong.watched"):
         return {}
     meant = ",".join(tables.column("shennong.watched", "means").tolist()).split(",")
@@ -53,7 +53,7 @@ def _alarms(tables: Tables) -> list[AlarmSeen]:
 
 
 def _share(faults: list[FaultSeen], found: Collection[int], tables: Tables) -> float | None:
-    """The share of faults that was found; a lower bound where the run ended before others could be given up."""
+    """The share of faults that was detected; a lower bound if the run ended while others could still be."""
     if not faults:
         return None
     open_count = sum(fault.last_s > tables.duration_s for number, fault in enumerate(faults) if number not in found)
@@ -100,7 +100,7 @@ def _true_and_false(tables: Tables) -> tuple[int, int]:
         and (not kind or kind in alarm.means)
     ]
     alarms = stuck + _alarms(tables)
-    # An alarm that belongs to several faults stands for the one that started last.
+    # An alarm that belongs to several faults is attributed to the one that started last.
     fault_of: dict[int, int] = {}
     for position, number in belonging(alarms, faults):
         fault_of[position] = max(number, fault_of.get(position, number))

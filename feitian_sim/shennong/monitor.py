@@ -1,7 +1,7 @@
-"""MonitorService (S4): judges the rules once a period, and keeps the records of alarms.
+"""MonitorService (S4): evaluates the alarm rules once a period, and persists the alarms.
 
-The alarms that fire are one file in Nuwa. A change counts when it is in the file, so the next leader knows each alarm and
-raises none of them again. Others hear of it by the events ``alarm.fired`` and ``alarm.resolved``.
+The firing alarms are one file in Nuwa. A change takes effect when it is in the file, so the next leader knows each alarm
+and raises none of them again. Subscribers are notified by the events ``alarm.fired`` and ``alarm.resolved``.
 """
 
 from __future__ import annotations
@@ -34,12 +34,12 @@ ELECTION = "/shennong.monitor/servers/"
 PATH = "/shennong.monitor/alarms"
 FIRED = "alarm.fired"
 RESOLVED = "alarm.resolved"
-#: A sample that arrived more than so many periods ago says nothing about the present.
+#: A sample that arrived more than this many periods ago is stale.
 _FRESH_PERIODS = 2
 
 
 def to_bytes(firing: Iterable[Alarm], untold: Iterable[Alarm]) -> bytes:
-    """The alarms that fire, and the changes of which not everybody has heard, as the content of their file."""
+    """The firing alarms, and the changes that are not delivered yet, as the content of their file."""
     return encode((tuple(map(_columns, firing)), tuple(map(_columns, untold))))
 
 
@@ -58,7 +58,7 @@ def _alarm(rule: str, subject: str, state: State, since_ns: int, fired_ns: int, 
 
 
 class AlarmFacts:
-    """The facts about alarms: each change is published once, also when a second monitor tells it again."""
+    """The facts about alarms: each change is emitted once, even if a second monitor reports it again."""
 
     def __init__(self, sim: Simulation) -> None:
         self._sim = sim
@@ -76,7 +76,7 @@ class AlarmFacts:
 
 
 def wanted_by(rule: Rule) -> tuple[Wanted, ...]:
-    """The figures that a rule needs from the agents."""
+    """The metrics that a rule needs from the agents."""
     of = subject_of(rule.figure)
     return tuple(Wanted(one, rule.where if subject_of(one) == of else "*", rule.aggregate) for one in rule.figures)
 
@@ -97,7 +97,7 @@ class Watch:
         self.book = book
         #: The alarms that fire, as the file says.
         self.firing = {(alarm.rule, alarm.subject): alarm for alarm in kept}
-        #: Changes in the file of which the agent of this machine does not know yet.
+        #: Changes in the file that the agent of this machine has not acknowledged yet.
         self.untold = dict.fromkeys(untold)
         #: Changes that are not in the file yet.
         self.unsaved: list[Alarm] = []
@@ -140,13 +140,13 @@ class MonitorServer(Subscriber[Watch]):
         )
 
     def elected(self) -> None:
-        """Read which alarms fire, then watch. The first begins with the cell (:meth:`begin`)."""
+        """Read which alarms fire, then monitor. The first leader starts with the cell (:meth:`begin`)."""
         self._file = VersionedFile(self.client, PATH, version=0)
         if self.sim.now:
             self._file.read(partial(self._read, self.epoch))
 
     def begin_with_cell(self) -> None:
-        """Begin as the leader that has watched since before time 0."""
+        """Start as the leader that has monitored since before time 0."""
         watch = self.begin()
         for table in watch.tables.values():
             self.judge_from_now(watch, table)
@@ -162,7 +162,7 @@ class MonitorServer(Subscriber[Watch]):
         self.subscribe(term, partial(self.judge_from_now, term))
 
     def begin(self, kept: Sequence[Alarm] = (), untold: Sequence[Alarm] = ()) -> Watch:
-        """Watch from now on. ``kept``: the alarms that fire already; ``untold``: changes that must be told again."""
+        """Start monitoring. ``kept``: the alarms that fire already; ``untold``: changes that must be sent again."""
         self._roster = self._roster_of(self.process.endpoint)
         tables = self.tables_for(self.subscriptions)
         book = AlarmBook(self._rules, kept=kept)
@@ -171,12 +171,13 @@ class MonitorServer(Subscriber[Watch]):
             self._tell(term, alarm)
         return term
 
-    # Judging
+    # Evaluation
 
     def judge_from_now(self, watch: Watch, table: SeriesTable) -> None:
-        """Agents have been told to send samples. Before, their silence would mean nothing.
+        """Schedule the next evaluation, once the agents are subscribed; before that, missing samples mean nothing.
 
-        Judge next when the samples of the present period have arrived: in the second half of its last interval."""
+        It runs when the samples of the current period have arrived: in the second half of its last interval.
+        """
         period_ns, ahead_ns = table.subscription.period_ns, self._config.inspect // 4
         now_ns = self.sim.now
         next_ns = ((now_ns + ahead_ns) // period_ns + 1) * period_ns - ahead_ns
@@ -204,7 +205,7 @@ class MonitorServer(Subscriber[Watch]):
                 self._save(watch)
 
     def _save(self, watch: Watch) -> None:
-        """Write the changes into the file; then tell them."""
+        """Write the changes to the file, then report them."""
         watch.is_writing = True
         saved, watch.unsaved = watch.unsaved, []
         for alarm in saved:
@@ -228,9 +229,9 @@ class MonitorServer(Subscriber[Watch]):
         self._file.write(to_bytes(watch.firing.values(), watch.untold), written)
 
     def _tell(self, watch: Watch, alarm: Alarm) -> None:
-        """A change is in the file: tell it to the agent of this machine, which passes it on."""
+        """Report a persisted change to the agent of this machine, which forwards it."""
         self._facts.publish(alarm)
-        # By this name and number it is taken once, whoever tells it.
+        # This name and number deduplicate the event, whichever monitor sends it.
         source = f"{alarm.rule} {alarm.subject} {alarm.state}"
         event = Event(FIRED if alarm.state == "firing" else RESOLVED, alarm.subject, alarm.rule, source, alarm.fired_ns)
         tell(self.process.endpoint, event, lambda: watch.untold.pop(alarm, None))

@@ -1,11 +1,11 @@
-"""Rounds: when the agents of all machines read, and how their samples travel.
+"""Sampling rounds: when the agents of all machines read, and how their samples are batched.
 
-Machines take turns within the first half of each interval, in :data:`TURNS` rounds, so that notes do not all arrive at
-once. Where nothing can delay or lose them, the notes of a round to one subscriber travel as one *batch*: one event,
+Machines take turns within the first half of each interval, in :data:`TURNS` rounds, so that messages do not all arrive at
+once. Where nothing can delay or lose them, the messages of a round to one subscriber travel as one *batch*: one event,
 whatever the number of machines. The samples, their order and the accounts of the machines are the same as with single
-notes. What is lost: such notes do not wait at network cards, nor make other messages wait (half a microsecond each at
-10 Gbit/s); all of a batch arrive when the last would; and Kuafu's counters and guard do not see them. An agent that is
-paused, whose cores are all busy, or whose path is not clean sends its own notes.
+messages. What is lost: batched messages do not queue at NICs, nor delay other messages (half a microsecond each at 10
+Gbit/s); all of a batch arrive when the last would; and Kuafu's counters and guard do not see them. An agent that is
+paused, whose cores are all busy, or whose path is not clean sends its own messages.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from feitian_sim.shennong.messages import Samples
 #: Rounds in each interval. Source: own choice: of 5,000 machines, some 300 read at one time.
 TURNS = 16
 
-#: Notes that are due, each with the address of its subscriber.
+#: Sample messages that are due, each with the address of its subscriber.
 Notes = Sequence[tuple[str, Samples]]
 
 
@@ -37,15 +37,15 @@ class Reporter(Protocol):
         ...
 
     def read(self) -> tuple[Notes, int]:
-        """Read all figures: the notes that are due, and the processor time that reading takes."""
+        """Read all metrics; returns the messages that are due, and the CPU time that reading takes."""
         ...
 
     def send(self, notes: Notes, cpu_ns: int) -> None:
-        """Send the notes, each for itself, when a core has done the reading."""
+        """Send the messages individually, once a core has spent the CPU time of reading."""
         ...
 
     def book(self, notes: Notes, cpu_ns: int) -> None:
-        """The reading is done, and a batch carries the notes: book both."""
+        """Account for the CPU time of reading, and for messages that a batch carries."""
         ...
 
 
@@ -59,12 +59,12 @@ class Receiver(Protocol):
         ...
 
     def take_batch(self, notes: Sequence[Samples]) -> None:
-        """The notes of many machines have arrived."""
+        """Receive the sample messages of many machines."""
         ...
 
 
 class Rounds:
-    """The rounds of one cell. Without ``batched`` every agent sends its own notes."""
+    """The rounds of one cell. Without ``batched`` every agent sends its own messages."""
 
     def __init__(self, sim: Simulation, kuafu: Kuafu, network: Network, inspect_ns: int, *, batched: bool) -> None:
         self._sim = sim
@@ -75,9 +75,9 @@ class Rounds:
         #: The subscribers of the cell by address.
         self.receivers: dict[str, Receiver] = {}
         self._turns: list[dict[Reporter, None]] = [{} for _ in range(TURNS)]
-        # Paused agents that read as soon as they go on: once, however long the pause is.
+        # Paused agents that read as soon as they resume: once, however long the pause is.
         self._late: dict[Reporter, None] = {}
-        # In a network without faults, how long a note takes from each rack to each address.
+        # In a network without faults, the message delay from each rack to each address.
         self._ways_ns: dict[tuple[int, str], int] = {}
         # Whether the next instant of a round is planned.
         self._is_planned = [False] * TURNS
@@ -134,12 +134,12 @@ class Rounds:
             self._sim.call_later(lag_ns, open_to[address].take_batch, batch)
 
     def _read_late(self, agent: Reporter) -> None:
-        """A paused process goes on: it reads now."""
+        """Read now that a paused agent has resumed."""
         del self._late[agent]
         agent.send(*agent.read())
 
     def _way_ns(self, machine: Machine, notes: Notes, open_to: dict[str, Receiver]) -> int:
-        """Longest delay of the notes if nothing can hold them up or lose them; -1 if something can."""
+        """Longest delay of the messages if nothing can hold them up or lose them; -1 if something can."""
         if not self._batched or machine.cpu.busy >= machine.cpu.cores:
             return -1
         longest_ns = 0

@@ -1,7 +1,7 @@
-"""Series: the samples of a subscription as columns, with a row for each subject of each figure.
+"""Time series: the samples of a subscription as columns, with a row for each subject of each metric.
 
-What each machine reports is known from how the cell is deployed: its disks, and the processes that it runs. So a note of
-samples carries numbers without names. Notes may be lost, doubled or late; each is taken once.
+What each machine reports is known from how the cell is deployed: its disks, and the processes that it runs. So a sample
+message carries values without names. Messages may be lost, duplicated or late; each is counted once.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from feitian_sim.shennong.messages import Samples, Subscription, Wanted
 from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import Floats, Ints, Seen, Subjects
 
-#: A figure whose samples are clocks: the subscriber subtracts its own.
+#: The metric whose samples are clock readings: the subscriber subtracts its own.
 CLOCK = "machine.clock_offset_s"
 
 
 class Reporting:
-    """Subjects that the machines of a cell report, by figure.
+    """Subjects that the machines of a cell report, by metric.
 
-    ``subjects_on(machine, figure)`` gives those of one machine, by its position in ``machines`` (names and racks).
+    ``subjects_on(machine, figure)`` returns those of one machine, by its position in ``machines`` (names and racks).
     ``kinds``: the kind of each machine; empty where all are of one kind.
     """
 
@@ -44,7 +44,7 @@ class Reporting:
         return [self._positions[name] for name in names]
 
     def column(self, wanted: Wanted) -> Column:
-        """Column of the subjects of a figure."""
+        """Column of the subjects of a metric."""
         key = (wanted.figure, wanted.where)
         if key not in self._columns:
             named = [self.subjects(number, *key) for number in range(len(self.machines))]
@@ -52,12 +52,12 @@ class Reporting:
         return self._columns[key]
 
     def subjects(self, machine: int, figure: str, where: str) -> list[str]:
-        """The subjects of a figure on one machine that a subscription wants."""
+        """The subjects of a metric on one machine that a subscription selects."""
         return [name for name in self._subjects_on(machine, figure) if selects(where, name)]
 
 
 class Column:
-    """The subjects of one figure, machine by machine."""
+    """The subjects of one metric, machine by machine."""
 
     def __init__(
         self, machines: Sequence[tuple[str, str]], named: Sequence[Sequence[str]], kinds: Sequence[str] = ()
@@ -88,16 +88,16 @@ class SeriesTable:
         self._counts = counts = sum(
             (column.counts for column in self._columns.values()), np.zeros(len(reporting.machines), dtype=np.int64)
         )
-        # The samples of a machine lie beside each other, as in its notes.
+        # The samples of a machine are contiguous, as in its messages.
         ends = np.cumsum(counts)
         self._starts: list[int] = (ends - counts).tolist()
         self._ends: list[int] = ends.tolist()
         self._rows = self._rows_of(ends - counts)
         self._values: Floats = np.full(int(ends[-1]) if len(ends) else 0, np.nan)
         self._heard_ns: Ints = np.zeros(len(reporting.machines), dtype=np.int64)
-        # For the subjects of one figure, the places of another figure of the same rule.
+        # For the subjects of one metric, their positions in another metric of the same rule.
         self._pairs: dict[tuple[Wanted, Wanted], Ints] = {}
-        # The incarnation and the number of the last note of each machine.
+        # The incarnation and the number of the last message of each machine.
         self._last: dict[int, tuple[int, int]] = {}
         clocks = next((rows for wanted, rows in self._rows.items() if wanted.figure == CLOCK), None)
         self._clock_row = dict(zip(self._machines_of(CLOCK), clocks.tolist(), strict=True)) if clocks is not None else {}
@@ -106,7 +106,7 @@ class SeriesTable:
         return next(column.machine_of.tolist() for wanted, column in self._columns.items() if wanted.figure == figure)
 
     def _rows_of(self, starts: Ints) -> Mapping[Wanted, Ints]:
-        """The rows of each figure, in the order of its subjects."""
+        """The rows of each metric, in the order of its subjects."""
         rows, next_rows = {}, starts.copy()
         for wanted, column in self._columns.items():
             firsts = np.cumsum(column.counts) - column.counts
@@ -119,7 +119,7 @@ class SeriesTable:
         return len(self._values)
 
     def take(self, samples: Samples, now_ns: int, clock_ns: int) -> bool:
-        """Take a note of samples into account, unless it was taken before; ``clock_ns``: the subscriber's clock."""
+        """Store a message of samples, unless it is a duplicate or outdated; ``clock_ns``: the subscriber's clock."""
         machine = samples.machine
         order = (samples.incarnation, samples.number)
         if order <= self._last.get(machine, (0, 0)):
@@ -135,7 +135,7 @@ class SeriesTable:
         return True
 
     def excuse(self, machines: Sequence[int], now_ns: int) -> None:
-        """Nothing is expected of these machines now: their silence begins anew."""
+        """Reset the staleness timer of these machines."""
         self._heard_ns[list(machines)] = now_ns
 
     def last_sample_ns(self, machine: int) -> int | None:
@@ -143,13 +143,13 @@ class SeriesTable:
         return int(self._heard_ns[machine]) if self._counts[machine] else None
 
     def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
-        """The samples since :meth:`forget` of several figures, for the subjects of the first."""
+        """The samples of several metrics since :meth:`forget`, for the subjects of the first."""
         first = self._columns[wanted[0]]
         columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], one) for one in wanted[1:]))
         return Seen(now_ns, first.subjects, columns, self._heard_ns[first.machine_of])
 
     def _beside(self, first: Wanted, wanted: Wanted) -> Floats:
-        """A figure for the subjects of another: of the same subject, or of its machine; NaN where it is of neither."""
+        """Join a metric to the subjects of another, by subject or else by machine; NaN where neither matches."""
         if (first, wanted) not in self._pairs:
             of = self._columns[first].subjects
             places = {name: place for place, name in enumerate(self._columns[wanted].subjects.names)}

@@ -48,7 +48,7 @@ class Subscriber(ElectedServer[Term]):
         self.reporting = reporting
         self.costs = parts.costs
         self._masters = parts.masters
-        # Events that were taken, by source: what is told again is not taken again.
+        # Events already received, by source and number, for deduplication.
         self._events: dict[tuple[str, int], None] = {}
         process.on_start.insert(0, self._hear)
         self.serve(Event, self._event, BE_HEARD)
@@ -62,8 +62,7 @@ class Subscriber(ElectedServer[Term]):
         return {one.name: SeriesTable(one, self.reporting) for one in subscriptions}
 
     def subscribe(self, term: Term, begin: Callable[[SeriesTable], object]) -> None:
-        """Ask the master for the subscriptions of a new term, until it has kept each; then call ``begin`` with its
-        table."""
+        """Send a new term's subscriptions to the master until each is stored; then call ``begin`` with its table."""
         finder = LeaderFinder(self.process.endpoint, self._masters.directory_on(self.machine))
         for table in term.tables.values():
             send_until_answered(

@@ -1,16 +1,16 @@
-"""The truth beside the alarms: which alarm belongs to which fault, from the facts of a finished run.
+"""Ground truth for alarms: which alarm belongs to which fault, from the facts of a finished run.
 
 An alarm *belongs to* a fault if it was raised for a related part, between the start of the fault and :data:`GRACE_S`
 after its end. Related are:
 
-- for a fault of a machine, a disk, a process or a network card: all parts of that machine, except its other disks when a
-  disk was struck; its rack; a role as a whole;
-- for a fault of a rack or its switch: all that stands in the rack;
+- for a fault of a machine, a disk, a process or a NIC: all parts of that machine, except its other disks for a disk
+  fault; its rack; a role as a whole;
+- for a fault of a rack or its switch: everything in the rack;
 - for a fault of a core switch: everything.
 
-What the fault does to other machines is not related: an alarm there sends people to the wrong place. What operators do on
-purpose (``operator-rolling-restart``) is no fault: nobody should be called for it. But a release with a mistake is one,
-wherever it runs (``bad-release``). Faults of the clients' machines do not count, since no agent runs there.
+Effects of the fault on other machines are not related: an alarm there sends people to the wrong place. Planned operations
+(``operator-rolling-restart``) are not faults, and should not page anyone. But a bad release is one, wherever it runs
+(``bad-release``). Faults of the clients' machines do not count, since no agent runs there.
 """
 
 from __future__ import annotations
@@ -29,9 +29,9 @@ from feitian_sim.shennong.places import are_two_disks, place_of, places_around
 GRACE_S = 300.0
 #: The rack of the machines without servers.
 CLIENT_RACK = "clients"
-#: The kind of a release with a mistake, where it runs.
+#: The fault kind of a bad release, wherever it runs.
 BAD_RELEASE = "bad-release"
-#: The beginning of the kinds of faults that are planned operations.
+#: Prefix of the fault kinds that are planned operations.
 _ON_PURPOSE = "operator-"
 
 
@@ -51,7 +51,7 @@ class FaultSeen:
 
     @property
     def places(self) -> tuple[str, ...]:
-        """The machines and racks that it struck; where it cut groups from each other, those of all groups."""
+        """The machines and racks that it affected; for a network partition, those of all groups."""
         return tuple(dict.fromkeys(place_of(part.strip()) for part in re.split(r"[,|]", self.target)))
 
 
@@ -68,7 +68,7 @@ class AlarmSeen:
 
 
 def faults_of(tables: Tables) -> list[FaultSeen]:
-    """The faults of a run, in the order in which they began, without those that do not count."""
+    """The faults of a run that count, in the order in which they started."""
     ends = _ends(tables, "faults.ended", "fault", "target")
     found = [
         FaultSeen(kind, target, time_s, _end(ends, fault, target))
@@ -81,7 +81,7 @@ def faults_of(tables: Tables) -> list[FaultSeen]:
 
 
 def _bad_releases(tables: Tables) -> Iterator[FaultSeen]:
-    """Each process that got a release with a mistake is a fault, until it got another."""
+    """Each process that runs a bad release is a fault, until it gets another release."""
     bad = list(_rows(tables, "dayu.bad_release", "module", "version", "role"))
     since_s: dict[tuple[str, str], float] = {}
     for machine, role, version, time_s in (
@@ -123,11 +123,12 @@ def belonging(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Itera
 
 
 def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """The pairs of an alarm and a fault that it notices, by their positions, in the order of the alarms.
+    """The pairs of an alarm and a fault that it detects, by their positions, in the order of the alarms.
 
-    Of the faults to which an alarm belongs it notices those that last when it is raised; if none does, the one that ended
-    last. While it fires and a fault explains that, it also notices the related faults that start. An alarm that is stuck
-    does not, nor does one for a rack or a role notice a new fault of one machine: neither gives an operator any news.
+    Of the faults to which an alarm belongs, it detects those that are active when it is raised; if none is, the one that
+    ended last. While it fires and a fault explains that, it also detects related faults that start. A stuck alarm does
+    not, nor does an alarm for a rack or a role detect a new fault of one machine: neither gives an operator new
+    information.
     """
     of_alarm: dict[int, list[int]] = {}
     for position, number in _related(alarms, faults):
@@ -151,7 +152,7 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
 
 
 def _related(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterator[tuple[int, int]]:
-    """The pairs of an alarm and a fault that struck a related part at any time."""
+    """The pairs of an alarm and a fault that affected a related part at any time."""
     at: dict[str, list[int]] = {}
     within: dict[str, list[int]] = {}
     for number, fault in enumerate(faults):
@@ -176,7 +177,7 @@ def _ends(tables: Tables, kind: str, *names: str) -> dict[tuple[str, ...], list[
 
 
 def _end(ends: dict[tuple[str, ...], list[float]], *what: str) -> float:
-    """The next end of what has begun; infinity when it has not ended. Of two that are the same the first ends first."""
+    """Pop the next end time for this key; infinity if there is none. Equal keys end in the order of their start."""
     return ends[what].pop() if ends.get(what) else math.inf
 
 

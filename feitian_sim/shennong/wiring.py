@@ -30,7 +30,7 @@ from feitian_sim.shennong.ports import AGENT_ROLE, ANALYSIS_ROLE, MASTER_ROLE, M
 from feitian_sim.shennong.rounds import Rounds
 from feitian_sim.shennong.rules import rules_in_force
 
-#: Heartbeats of agents to the master, which nobody misses: only a master that does not know them matters.
+#: Interval of agent heartbeats. They have no timeout: they only reveal a master that does not know the agent.
 _BEAT_NS = 10 * SECOND
 _SCAN_NS = SECOND
 
@@ -62,7 +62,7 @@ class ShennongCell:
             masters=leader,
             rounds=rounds,
             costs=Costs(sim, len(watched)),
-            # Dayu gives its own later.
+            # Dayu installs its own later.
             roster=lambda endpoint: context.roster(endpoint),
         )
         self.masters = context.servers(MASTER_ROLE, lambda machine, _: MasterServer(parts, machine), leads=_serves)
@@ -103,7 +103,7 @@ class ShennongCell:
         self._context.sim.emit(WorkersStatus(AGENT_ROLE, MASTER_ROLE, names, _BEAT_NS, 0))
 
     def _prepare_nuwa(self) -> dict[str, Subscription]:
-        """The files that have been there since before time 0. The result: the subscriptions of the first leaders."""
+        """Create the files that exist since before time 0; returns the subscriptions of the first leaders."""
         nuwa = self._context.cell(NuwaCell)
         running = [[one for one in servers if not one.machine.is_bare] for servers in (self.monitors, self.analyses)]
         subscriptions = {one.name: one for servers in running for first in servers[:1] for one in first.subscriptions}
@@ -112,7 +112,7 @@ class ShennongCell:
         return subscriptions
 
     def _begin(self) -> None:
-        """Everybody knows the others, and all subscriptions, since before time 0."""
+        """Set up the state at time 0: all agents are registered and have all subscriptions."""
         for agent in self.agents:
             agent.inspector = Inspector(agent.machine)
         sim = self._context.sim

@@ -1,8 +1,8 @@
-"""Contract test for alarm rules: the rules that every one must keep.
+"""Contract test for alarm rules: the requirements that every rule must meet.
 
-``check_alarm_rule(MyRule(name="mine", figure="disk.latency_s", above=3))`` raises AssertionError that says which rule was
-broken. Each subject gets a score or NaN. Two judges that have seen the same give the same scores. A judge does not change
-what it sees, and does not depend on the order of the subjects. Samples may be missing, and new subjects may appear.
+``check_alarm_rule(MyRule(name="mine", figure="disk.latency_s", above=3))`` raises AssertionError that says which one was
+violated. Each subject gets a score or NaN. Two evaluators with the same input give the same scores. An evaluator does not
+change its input, and does not depend on the order of the subjects. Samples may be missing, and new subjects may appear.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.shennong.rules.rule import Judge, Rule, Seen, Subjects
 
 _PERIOD_NS = 10 * SECOND
 _PERIODS = 60
-#: Subjects at the beginning, and from the middle of the test on.
+#: Number of subjects at the start, and from the middle of the test on.
 _FEW, _ALL = 40, 60
 #: Scores in another order of subjects differ by no more than this share: sums of floats are not exact.
 _ROUNDING = 1e-6

@@ -38,7 +38,7 @@ class PaperPartition:
             pass
 
     def merges_after(self, size_bytes: int, low: int, high: int) -> Iterator[Compaction]:
-        """As :meth:`flush`; shows each merge before it is done."""
+        """As :meth:`flush`; yields each merge before it is done."""
         self._runs += 1
         self._add(0, self._runs, low, high, size_bytes)
         self.flushed_bytes += size_bytes

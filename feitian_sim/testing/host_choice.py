@@ -79,7 +79,7 @@ def _check_in_placer(policy: HostPolicy) -> None:
 
 
 def _hosts(filled: int) -> HostTable:
-    """Eight unequal hosts with so many instances on them."""
+    """Eight unequal hosts with up to ``filled`` instances on them."""
     hosts = HostTable()
     for number in range(8):
         gpus, model = ((0, ""), (2, "A"), (4, "B"), (4, "A"))[number % 4]

@@ -87,7 +87,7 @@ def _check_repairs(policy: PlacementPolicy, view: ClusterView, stream: Callable[
 def _check_repairs_to_the_end(
     policy: PlacementPolicy, view: ClusterView, stream: Callable[[str], Stream], what: str
 ) -> None:
-    """From one remaining replica back to three, one target at a time, as repair does it."""
+    """From one remaining replica back to three, one target at a time, as repair does."""
     where = f"{policy!r} on {what}, repairing from one survivor"
     for number in range(20):
         left = list(policy.place(view, 3, stream(f"thrice {number}"), size_bytes=_CHUNK))[:1]

@@ -1,8 +1,8 @@
 """Contract tests for programs of tasks, jobs and service roles, and for hot-spot policies.
 
-``check_task_program(MyMap())`` and the others raise AssertionError that says which rule was broken. A program is asked
-about instances and requests of all sizes, twice and in another order: an instance may run again, have a backup, or be
-asked about by a JobMaster that has just restarted.
+``check_task_program(MyMap())`` and the others raise AssertionError that says which rule was broken. A program is queried
+for instances and requests of all sizes, twice and in different orders: an instance may run again, have a backup, or be
+queried by a JobMaster that has just restarted.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ def check_task_program(program: TaskProgram) -> None:
 
 
 def _said(program: TaskProgram, sight: InstanceSight) -> tuple[Any, ...]:
-    """Everything that a program says about an instance, after a check that each value is allowed."""
+    """All values that a program returns for an instance, after a check that each is allowed."""
     offered = sum(part.length_bytes for part in sight.files)
     try:
         said: list[Any] = [amount(program, "compute_ns", sight), amount(program, "output_bytes", sight)]
@@ -104,8 +104,10 @@ def _described(program: JobProgram, number: int) -> JobDescription:
 
 
 def check_role_program(program: PartitionProgram) -> None:
-    """Raises AssertionError when ``program`` breaks the contract of :class:`PartitionProgram`, as far as that shows
-    without a cell: what the requests cost to one that extends :class:`PlainProgram`."""
+    """Raises AssertionError when ``program`` breaks the contract of :class:`PartitionProgram`.
+
+    Without a cell, only the request costs of a program that extends :class:`PlainProgram` can be checked.
+    """
     assert isinstance(program, PartitionProgram), f"{program!r} lacks load(context)"
     if not isinstance(program, PlainProgram):
         return

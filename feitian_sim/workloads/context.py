@@ -98,5 +98,5 @@ class Finite(Protocol):
 
     @property
     def finished(self) -> bool:
-        """Whether all its operations have been begun and have ended."""
+        """Whether all its operations have started and ended."""
         ...

@@ -1,4 +1,4 @@
-"""Facts reported by loads; a Pangu operation is reported by the client that carries it out."""
+"""Facts reported by loads; a Pangu operation is reported by the client that executes it."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ class MixDropped(Fact):
 
 @fact("history.invoked", canonical=False, detail=True)
 class Invoked(Fact):
-    """A client of a history load has begun an operation on ``key``."""
+    """A client of a history load has started an operation on ``key``."""
 
     service: str
     load: str

@@ -17,7 +17,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 class ScriptedOperation(StrictModel):
-    """One operation of one client, begun at its time or when the client's previous one has ended."""
+    """One operation of one client, started at its time or when the client's previous one has ended."""
 
     client: int = Field(ge=0, description="Number of the client, from 0.")
     at: Duration = Field(description="Earliest time at which it begins.")

@@ -1,8 +1,8 @@
-"""Recorder of client histories: each client runs one operation at a time, and its begin and end are published.
+"""Recorder of client histories: each client runs one operation at a time, whose start and end are emitted.
 
-Operations are drawn or come from a script. A scripted operation begins at its time, or later when its client is free.
-So a script made from the drawn operations of a run begins each at the same time as in that run, and stays meaningful
-when some operations are removed.
+Operations are drawn or come from a script. A scripted operation starts at its time, or later when its client is free. So
+a script made from the drawn operations of a run starts each at the same time as in that run, and stays meaningful when
+some operations are removed.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ Ended = Callable[[str, str], None]
 
 
 class PlannedOperation(NamedTuple):
-    """An operation that a client will begin."""
+    """An operation that a client will start."""
 
     op: str
     key: str
@@ -31,7 +31,7 @@ class PlannedOperation(NamedTuple):
 
 
 class HistoryClient(Protocol):
-    """The clients that carry out the operations of one kind of history."""
+    """The clients that execute the operations of one kind of history."""
 
     service: str
 
@@ -40,7 +40,7 @@ class HistoryClient(Protocol):
         ...
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:
-        """Begin the operation; ``ended`` is called once."""
+        """Start the operation; ``ended`` is called once."""
         ...
 
 
@@ -62,7 +62,7 @@ class HistoryRecorder:
         self._scripts: list[list[Any]] = [[] for _ in range(config.clients)]
         for step in config.script or ():
             self._scripts[step.client].append(step)
-        #: Operations begun and ended.
+        #: Operations started and ended.
         self.begun = 0
         self.ended = 0
         self._lasted_ns = 0
@@ -160,8 +160,7 @@ class HistoryOfSteps(ABC):
         return self._recorder.finished
 
     def _prepared(self, steps: Generator[Any, Any, None]) -> Generator[Any, Any, None]:
-        """Take the steps before the first operation, as an operation of the first client: if they never end, the
-        invariants see it."""
+        """Run the setup steps as an operation of the first client, so that the invariants notice if they never end."""
         client, number = f"{self.name}-0", -1
         if self._sim.facts.wants(Invoked):
             self._sim.emit(Invoked(self.service, self.name, client, number, "", "prepare", ""))
@@ -191,5 +190,4 @@ class HistoryOfSteps(ABC):
 
     @abstractmethod
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
-        """The outcome and result of an operation that has raised an error. A refusal that says what the service holds is
-        a result."""
+        """The outcome and result of an operation that raised an error. An error that reveals the state is a result."""

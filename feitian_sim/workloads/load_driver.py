@@ -1,7 +1,7 @@
-"""Driver of open and closed loads whose operations are callbacks: it decides when the next operation begins.
+"""Driver of open and closed loads whose operations are callbacks: it decides when the next operation starts.
 
-A closed load has workers, each of which begins an operation when its previous one has ended and its think time is over.
-An open load begins one at each arrival, and drops those beyond the limit of operations in flight.
+A closed load has workers, each of which starts an operation when its previous one has ended and its think time is over.
+An open load starts one at each arrival, and drops those beyond the limit of operations in flight.
 """
 
 from __future__ import annotations
@@ -16,14 +16,14 @@ from feitian_sim.workloads.facts import LoadAccount, OperationDropped
 from feitian_sim.workloads.paced_config import Arrival, PacedLoad
 
 Ended = Callable[[bool], None]
-#: Begins one operation of a worker (or arrival number) and later calls back with its success.
+#: Starts one operation of a worker (or arrival number) and later calls back with its success.
 Begin = Callable[[int, Ended], object]
-#: Pause of a worker whose operation failed without taking time. Without it, refusals would stop the clock.
+#: Backoff of a worker whose operation failed without taking time. Without it, instant errors would stop the clock.
 _BREATH_NS = SECOND
 
 
 class Pace:
-    """Driver of one load. ``workers`` is None for an open load; the workers begin evenly spread over ``ramp_ns``."""
+    """Driver of one load. ``workers`` is None for an open load; the workers start evenly spread over ``ramp_ns``."""
 
     def __init__(
         self,
@@ -60,7 +60,7 @@ class Pace:
 
     @classmethod
     def of(cls, context: LoadContext, name: str, begin: Begin, config: PacedLoad) -> Pace:
-        """The driver that a load's configuration asks for."""
+        """The driver for a load's configuration."""
         return cls(
             context,
             name,
@@ -76,11 +76,11 @@ class Pace:
 
     @property
     def in_flight(self) -> int:
-        """Operations that have begun and not ended."""
+        """Operations that have started and not ended."""
         return self.begun - self.succeeded - self.failed
 
     def start(self) -> None:
-        """Begin the load now."""
+        """Start the load now."""
         if self._workers is None:
             assert self._arrival is not None, "a load is open or closed"
             self._arrivals = Arrivals(
@@ -121,7 +121,7 @@ class Pace:
         return [f"load {self._name}: {self.begun} begun, {self.succeeded} succeeded and {self.failed} failed"]
 
     def tell_account(self) -> None:
-        """Publish the load's totals as a canonical fact, where its single operations are none."""
+        """Emit the load's totals as a canonical fact, for loads whose single operations are not canonical."""
         ended = self.succeeded + self.failed
         self._sim.emit(LoadAccount(self._name, self.begun, ended, self._lasted_ns, 0))
 

@@ -1,6 +1,6 @@
 """Configuration that loads have in common: a name, when they run, and whether they are open or closed.
 
-A load is *open* (``arrival``: operations begin whether or not earlier ones have ended) or *closed* (``clients``: N
+A load is *open* (``arrival``: operations start whether or not earlier ones have ended) or *closed* (``clients``: N
 clients that each wait for their operation, then think), never both: the two react to a slow system in opposite ways.
 Rates are totals of the load.
 """
@@ -50,7 +50,7 @@ class Load(StrictModel):
 
     @property
     def features(self) -> tuple[str, ...]:
-        """Names of what it does beyond every load of its kind, for invariants that judge only that."""
+        """Names of the optional features that this load uses, for invariants that check only those."""
         return ()
 
     def problems(self, scope: LoadScope) -> list[str]:
@@ -90,7 +90,7 @@ class PacedLoad(Load):
     )
 
     def client_count(self, servers: int) -> int | None:
-        """Number of clients of a closed load in a cluster of so many machines; None for an open load."""
+        """Number of clients of a closed load in a cluster of ``servers`` machines; None for an open load."""
         if self.clients_per_server is not None:
             return max(1, round(self.clients_per_server * servers))
         return self.clients

@@ -9,9 +9,8 @@ every port are in ``authority``.
 - ``keys``, ``challenge``: key pairs, and the proof of holding a key;
 - ``resources``: names, patterns, and whether one pattern lies within another;
 - ``encoding``, ``capability``: the fields, their unique encoding, the signature;
-- ``keyring``: which keys sign and verify at which time, so that keys can be replaced; ``revocation``: revoked
-  capabilities;
-- ``verify``: the complete check, with the reason for each refusal.
+- ``keyring``: which keys sign and verify at which time, for key rotation; ``revocation``: revoked capabilities;
+- ``verify``: the complete check, with the reason for each rejection.
 """
 
 from feitian_sim.zhongkui.capability import PERMISSIONS, Capability, Grant, delegated, signed

@@ -145,7 +145,7 @@ def delegated(
 ) -> Capability:
     """A part of ``above`` for another subject, signed by the holder of ``above``.
 
-    Nothing is checked here: verification refuses a capability that is wider than the one above it.
+    Nothing is checked here: verification rejects a capability that is wider than the one above it.
     """
     unsigned = Capability(
         above.cell, serial, subject, subject_key, grant, above.epoch, above.key_id, above.creator, above, b""

@@ -1,4 +1,4 @@
-"""Zhongkui's own keys: which one signs now, and until when signatures of earlier keys are valid.
+"""Key rotation for Zhongkui's own keys: which one signs now, and how long signatures of earlier keys are valid.
 
 A replaced key signs nothing more, but its signatures stay valid for an overlap, in which holders renew their
 capabilities. So a key can be replaced without interruption. Pure: keyrings are values, and times are arguments.

@@ -1,8 +1,8 @@
 """Key pairs, and signatures that are verified once.
 
-Ed25519 (Bernstein et al., CHES 2011; RFC 8032) by libsodium, through PyNaCl. A signature is a pure function of key
-and message. The result of each verification is therefore remembered for the whole simulation, and recent results across
-simulations. The processor time of a verification is charged elsewhere, at every simulated server that verifies.
+Ed25519 (Bernstein et al., CHES 2011; RFC 8032) by libsodium, through PyNaCl. A signature is a pure function of key and
+message. The result of each verification is therefore cached for the whole simulation, and recent results across
+simulations. The CPU time of a verification is charged elsewhere, at every simulated server that verifies.
 """
 
 from __future__ import annotations

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 
-#: Stands for all subjects.
+#: Wildcard for all subjects.
 ALL_SUBJECTS = "*"
 
 

@@ -1,9 +1,9 @@
-"""Verification: whether a capability is valid and permits a request, with a reason for each refusal.
+"""Verification: whether a capability is valid and permits a request, with a reason for each rejection.
 
 From the root down, every link of the chain must be signed by the right key over all its fields, be valid at this time,
 belong to this cell, not be revoked, and permit no more than the link above. The verifier's clock may be wrong by
-``skew_ns`` in either direction: a capability is refused only if it ended longer ago than that, or begins later than
-that. A capability that begins at 0 was issued long before the run: it has begun by every clock.
+``skew_ns`` in either direction: a capability is rejected only if it expired longer ago than that, or starts later than
+that. A capability that starts at 0 was issued long before the run, so it has started by every clock.
 """
 
 from __future__ import annotations
@@ -17,12 +17,12 @@ from feitian_sim.zhongkui.keys import Signatures
 from feitian_sim.zhongkui.resources import BadPattern, Pattern
 from feitian_sim.zhongkui.revocation import Revocations
 
-#: Most links in a chain: longer ones cost a verifier more than any use needs.
+#: Maximum number of links in a chain: no use needs more, and each link costs the verifier time.
 LONGEST_CHAIN = 8
 
 
 class Reason(StrEnum):
-    """Reason for a refusal."""
+    """Reason for a rejection."""
 
     NONE_SHOWN = "no-capability"
     MALFORMED = "malformed"
@@ -140,7 +140,7 @@ def _parsed(pattern: str) -> Pattern:
     return Pattern.parse(pattern)
 
 
-# A cell has a handful of grants, and its servers ask for the same resources again and again.
+# A cell has a handful of grants, and its servers check the same resources repeatedly.
 @lru_cache(maxsize=1 << 14)
 def permits(grant: Grant, permission: str, resource: str) -> Reason | None:
     """Reason why a grant does not permit this; None if it does."""

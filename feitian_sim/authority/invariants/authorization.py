@@ -1,4 +1,4 @@
-"""Invariants of Zhongkui's authorization, judged from outside: by attacks, and by the fate of each message.
+"""Black-box invariants of Zhongkui's authorization, checked by attacks and by the outcome of each message.
 
 Each single verdict is compared with a reference model in :mod:`.capabilities`.
 """
@@ -32,9 +32,9 @@ class _Attempt(Protocol):
 class NothingWithoutRight(Invariant):
     """ZG1: an attacker tries every kind of invalid capability at every kind of server.
 
-    Altered in one field after the other, forged, or of another subject, cell or scope. The attacker knows what makes each
-    invalid; the server that verifies it does not. ZG6 judges expired and revoked ones: a server may accept them while its
-    clock is wrong, or until the news has reached it.
+    Each is altered in one field, forged, or of another subject, cell or scope. The attacker knows what makes each
+    invalid; the server does not. ZG6 checks expired and revoked ones: a server may accept them while its clock is wrong,
+    or until it receives the revocation.
     """
 
     id = "ZG1"
@@ -130,7 +130,7 @@ class EachVerdictIsRecorded(Invariant):
     @on("kuafu.request_judged")
     def _judged(self, now_ns: int, fact: kuafu_facts.RequestJudged) -> None:
         self.evaluated += 1
-        # One that is refused may have passed the first of two checks.
+        # A denied message may have passed the first of two checks.
         right = self._denials == 1 if fact.refused else (self._allows, self._denials) == (fact.checks, 0)
         if not right:
             what = "refused" if fact.refused else "let through"
@@ -148,9 +148,9 @@ class EachVerdictIsRecorded(Invariant):
 
 @dataclass(slots=True)
 class Key:
-    """A proposed key: the version of its announcement, whether Nuwa has it, and its earliest end.
+    """A proposed key: the version that announces it, whether Nuwa has stored it, and its earliest expiry.
 
-    ``successor``: the key that was last proposed in its place, and the end that this proposal gives it.
+    ``successor``: the key last proposed to replace it, and the expiry that this proposal sets.
     """
 
     version: int = 0
@@ -164,7 +164,7 @@ class Key:
 
 
 class KeysChangeForNobody(Invariant):
-    """ZG4: across changes of keys and of the authority's servers. Whether a key is stored is judged by Nuwa's files."""
+    """ZG4: across key rotations and authority failovers. Nuwa's files determine whether a key is stored."""
 
     id = "ZG4"
     name = "zhongkui.safe-key-rotation"
@@ -176,7 +176,7 @@ class KeysChangeForNobody(Invariant):
         self._keys: dict[str, Key] = {}
         # Issued capabilities: the key by serial number.
         self._issued: dict[str, str] = {}
-        # The newest version of the news that each machine has received.
+        # The latest update version that each machine has received.
         self._heard: dict[str, int] = {}
 
     @on("zhongkui.key_founded")

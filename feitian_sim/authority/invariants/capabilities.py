@@ -1,11 +1,11 @@
 """Invariants of each verdict of a guard: it is compared with a reference model of Zhongkui's rules.
 
-The model shares no code with the verifier, and remembers no verdict. It reads what a message needs, the capability and
-the clock of the machine where the message arrives, and knows every signature that was really made.
+The model shares no code with the verifier, and caches no verdict. It reads the access that a message needs, the
+capability and the clock of the receiving machine, and knows every signature that was really made.
 
-Times are judged by the clock of the machine, with the tolerance ``zhongkui.skew``. So a machine whose clock is within the
-tolerance accepts a capability during all its true lifetime, and at most twice the tolerance longer. A clock that is
-wrong by more moves both limits by its error, and excuses nothing else.
+Times are checked against the machine's clock, with the tolerance ``zhongkui.skew``. So a machine whose clock is within
+the tolerance accepts a capability during its whole true lifetime, and at most twice the tolerance longer. A larger clock
+error shifts both limits by that error, and excuses nothing else.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 #: The only resource that needs no capability.
 _RENEWAL = "zhongkui://cell/renewal"
-#: Refusals that are not about the capability, or about its key (ZG4) or its form.
+#: Denial reasons that do not concern the capability, or concern its key (ZG4) or its format.
 _JUDGED_ELSEWHERE = ("challenge-not-answered", "key-unknown", "key-rotated-out", "chain-too-long", "malformed")
 #: A name that is in no pattern.
 _ANY = "\0"
@@ -53,7 +53,7 @@ class Link:
         return any(_expression(pattern).fullmatch(resource) for pattern in self.resources)
 
     def excess_over(self, other: Link) -> str:
-        """A permission or a pattern that this link has and ``other`` lacks; empty if there is none."""
+        """A permission or pattern of this link that is missing from ``other``; empty if there is none."""
         permissions = [one for one in self.permissions if one not in other.permissions]
         patterns = [one for one in self.resources if not all(map(other.covers, _examples(one)))]
         return next(iter(permissions + patterns), "")
@@ -66,14 +66,14 @@ def _expression(pattern: str) -> re.Pattern[str]:
 
 
 def _examples(pattern: str) -> list[str]:
-    """Resources that stand for all that a pattern covers."""
+    """Sample resources that represent everything a pattern covers."""
     names = [_ANY if name == "*" else name for name in pattern.split("/")]
     ends = ("", _ANY, "/".join(_ANY * 32)) if names[-1] == "**" else (names[-1],)
     return ["/".join((*names[:-1], end)) for end in ends]
 
 
 class RightsModel:
-    """Reference model of authorization: signatures, revocations and keys, and the news that each machine has."""
+    """Reference model of authorization: signatures, revocations, keys, and each machine's update version."""
 
     def __init__(self) -> None:
         #: The fact ``zhongkui.rules``.
@@ -82,7 +82,7 @@ class RightsModel:
         self.keys: dict[str, None] = {}
         #: The key that has signed each capability.
         self.signers: dict[str, str] = {}
-        #: The newest version of the news that each machine has received.
+        #: The latest update version that each machine has received.
         self.heard: dict[str, int] = {}
         # Facts ``zhongkui.change`` by what they name: all that were proposed, and those that are certainly in force.
         self._proposed: dict[str, None] = {}
@@ -91,7 +91,7 @@ class RightsModel:
         self._scopes: dict[tuple[str, str], str] = {}
 
     def changed(self, fact: facts.ChangeProposed) -> None:
-        """A revocation or a change of keys was proposed or kept."""
+        """Record a revocation or key rotation that was proposed or stored."""
         name = fact.subject or fact.serial or fact.key
         self._proposed[name] = None
         if fact.is_kept:
@@ -103,7 +103,7 @@ class RightsModel:
         return any(name in self._proposed for link in links for name in (link.serial, link.subject, "*"))
 
     def objection(self, fact: kuafu_facts.RequestJudged) -> str:
-        """The reason why the message of a fact ``kuafu.request_judged`` must be refused; empty if there is none."""
+        """The reason why the message of a fact ``kuafu.request_judged`` must be denied; empty if there is none."""
         if fact.needs == f" {_RENEWAL}":
             return ""
         if not fact.capability:
@@ -119,7 +119,7 @@ class RightsModel:
         return scope or self._untimely(links[-1], fact.clock_ns) or self._withdrawn(links, fact)
 
     def chain(self, capability: str) -> tuple[list[Link], str]:
-        """The links of a capability, and what makes it void at all times and places."""
+        """The links of a capability, and the flaw, if any, that makes it invalid always and everywhere."""
         known = self._chains.get(capability)
         if known is None:
             lines = capability.split("\n")
@@ -146,7 +146,7 @@ class RightsModel:
         return ""
 
     def _withdrawn(self, links: list[Link], fact: kuafu_facts.RequestJudged) -> str:
-        """Whether the machine has heard of a revocation of a link, or of the end of the key."""
+        """Whether the machine has received the revocation of a link, or the expiry of the key."""
         kept, heard = self._kept, self.heard.get(fact.machine, 0)
         for link in links:
             if link.serial in kept and kept[link.serial][0].version <= heard:
@@ -187,7 +187,7 @@ def _request(now_ns: int, fact: kuafu_facts.RequestJudged) -> str:
 
 
 class PermissionsAreJustified(Invariant):
-    """ZG6: every message that was let through, of attackers and of all others, at first sight or from a cache."""
+    """ZG6: checks every allowed message, from attackers or not, whether freshly verified or cached."""
 
     id = "ZG6"
     name = "zhongkui.no-false-allows"
@@ -245,7 +245,7 @@ class PermissionsAreJustified(Invariant):
 
 
 class RefusalsAreJustified(Invariant):
-    """ZG7: every message that was refused. A tolerance with the wrong sign lets nobody in, but locks holders out."""
+    """ZG7: checks every denied message. A tolerance with the wrong sign admits no attacker, but locks holders out."""
 
     id = "ZG7"
     name = "zhongkui.no-false-denials"

@@ -1,4 +1,4 @@
-"""``key-rotation`` load: an operator orders the authority to change its key at intervals (Zhongkui's ``Rotate``)."""
+"""``key-rotation`` load: an operator periodically requests a key rotation (Zhongkui's ``Rotate``)."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from feitian_sim.workloads.context import LoadContext
 
 
 class KeyRotation:
-    """One operator. A failed order is repeated when the next one is due."""
+    """One operator. A failed request is not retried until the next one is due."""
 
     def __init__(self, config: KeyRotationLoad, name: str) -> None:
         self.config = config
@@ -45,4 +45,4 @@ class KeyRotation:
 
 
 def _over(_: object) -> None:
-    """The authority reports the result."""
+    """No-op callback: the authority emits the result."""

@@ -12,7 +12,7 @@ from feitian_sim.experiments.results.manifest import RunRecord
 from feitian_sim.kernel.metric import Metric
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-#: The most panels that can be read on one page.
+#: Maximum number of panels that are legible on one page.
 MOST = 6
 #: Subsystems in order of what users notice first, for a scenario whose expectations and axes name none.
 _PARTS = (

@@ -1,10 +1,9 @@
-"""Phases: when a fault began, was noticed, was being repaired, and was over. From facts alone.
+"""Recovery phases: when a fault started, was detected, was being repaired, and was over. From facts alone.
 
 ``fault`` is a fault's start; ``detected`` the first time Pangu's master knew (a server declared dead, replicas counted
 lost, a wrong checksum found), or else Fuxi's; ``repairing`` the start of the first clone after that; ``restored`` the
 last repair or return after which no chunk misses a replica; ``master back`` the end of a master's recovery. Each fault
-begins the story anew. A run with many faults has no story: then there are no phases, and recovery times are in the
-summary.
+starts a new sequence of phases. A run with many faults has no phases; its recovery times are in the summary.
 """
 
 from __future__ import annotations
@@ -19,15 +18,15 @@ import numpy as np
 from feitian_sim.kernel.metric import Floats, Tables
 from feitian_sim.kernel.tables import Column
 
-#: More faults than this are a climate, not a story.
+#: A run with more faults than this has no phases.
 _STORY_FAULTS = 4
-#: Faults that strike at one instant although their end, the replacement, comes later: without it they have no window.
+#: Instantaneous faults whose end, the replacement, comes later: without a replacement they have no window.
 _MOMENTARY = ("disk-fail",)
 
 
 @dataclass(frozen=True, slots=True)
 class Phase:
-    """One instant of the story of a recovery."""
+    """One instant in a recovery."""
 
     name: str
     time_s: float
@@ -36,7 +35,7 @@ class Phase:
 
 @dataclass(frozen=True, slots=True)
 class Window:
-    """A fault and how long it lasted; ``end_s`` equals ``start_s`` for one that strikes at an instant."""
+    """A fault and how long it lasted; ``end_s`` equals ``start_s`` for an instantaneous fault."""
 
     kind: str
     target: str
@@ -62,7 +61,7 @@ def fault_windows(run: Tables, duration_s: float) -> tuple[Window, ...]:
 
 
 def phases(run: Tables, duration_s: float) -> tuple[Phase, ...]:
-    """The phases of the run in order of time, told anew from each fault on; empty when nothing or too much failed."""
+    """The phases of the run in order of time, restarting at each fault; empty with no or too many faults."""
     starts = sorted({window.start_s for window in fault_windows(run, duration_s)})
     if not 0 < len(starts) <= _STORY_FAULTS:
         return ()
@@ -71,7 +70,7 @@ def phases(run: Tables, duration_s: float) -> tuple[Phase, ...]:
 
 
 def _incident(run: Tables, fault_s: float, until_s: float) -> list[Phase]:
-    """The phases from one fault to the next; once redundancy is restored the story of that fault is over."""
+    """The phases from one fault to the next; they end once redundancy is restored."""
     restored_s = _restored_s(run, fault_s, until_s)
     over_s = until_s if restored_s is None else restored_s
     found = (_first(run, kinds, "time_s", fault_s, over_s) for kinds in _DETECTIONS)
@@ -101,7 +100,7 @@ _MEANINGS = {
 
 
 def _restored_s(run: Tables, fault_s: float, until_s: float) -> float | None:
-    """The exact last repair or return before redundancy was first seen whole for good."""
+    """The time of the last repair or return before the samples show lasting full redundancy."""
     steps = [run.column(kind, "time_s") for kind in ("pangu.repair", "pangu.server_returned")]
     ends = np.sort(np.concatenate(steps).astype(np.float64))
     ends = ends[(ends >= fault_s) & (ends < until_s)]

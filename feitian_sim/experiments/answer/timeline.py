@@ -171,7 +171,7 @@ def _pangu(incident: Incident) -> Iterator[Span]:
 
 
 def _under_replicated_at_end(incident: Incident) -> int:
-    """The under-replicated chunks at the last sample of a fault that has ended. Servers that return bring theirs."""
+    """The under-replicated chunks at the last sample of a fault that has ended, before its servers return."""
     missing = missing_over_time(incident.run)
     if missing is None or incident.end_s >= incident.run.duration_s:
         return 0

@@ -1,14 +1,14 @@
-"""Coverage of a check: how often its seeds exercised each fault, each kind of message, each refusal and each invariant.
+"""Coverage of a check: how often its seeds exercised each fault, message type, error code and invariant.
 
-A check that finds nothing says nothing about what it never tried. So all that could have happened is listed, and what
-did not happen counts as zero:
+A check that finds nothing says nothing about what it never tried. So all that could have happened is listed, and what did
+not happen counts as zero:
 
-- *faults*: the kinds that the profile can draw on this cluster. A strike without effect does not count.
-- *messages*: the classes of requests and notes that any port has served. One counts when the guard has admitted it.
-- *refusals*: the errors of a call, the reasons of the guard, and the codes that the scenario's subsystems declare
-  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.refusals`). One counts when the caller gets it. Refusals that have
+- *faults*: the kinds that the profile can draw on this cluster. An injection without effect does not count.
+- *messages*: the classes of requests and notes that any port has served. A message counts when the guard has admitted it.
+- *refusals*: the errors of a call, the denial reasons of the guard, and the codes that the scenario's subsystems declare
+  (:attr:`~feitian_sim.runtime.subsystem.Subsystem.refusals`). An error counts when the caller gets it. Errors that have
   only a text count together, as ``kuafu.remote``.
-- *invariants*: those that apply to the scenario. One counts each time that it has something to judge.
+- *invariants*: those that apply to the scenario. Each evaluation counts.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ _NO_CALL = "unavailable"
 
 
 class Tally:
-    """Counts the faults, messages and refusals of one run; ``fault_kinds`` are those that can be drawn."""
+    """Counts the faults, messages and error codes of one run; ``fault_kinds`` are those that can be drawn."""
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
@@ -52,7 +52,7 @@ class Tally:
         self._counts.update({("refusals", name): 0 for name in refusals})
 
     def subscribe(self, facts: FactBus) -> None:
-        """Begin to count; to be called before the platform is built."""
+        """Start counting; to be called before the platform is built."""
         facts.subscribe(FaultStarted, lambda _, fact: self._add("faults", fact.fault_kind))
         facts.subscribe(MessageServed, lambda _, fact: self._add("messages", method_name(fact.message_class), 0))
         facts.subscribe(MessageCame, lambda _, fact: self._add("messages", method_name(fact.message_class)))
@@ -60,7 +60,7 @@ class Tally:
         facts.subscribe(ResultCame, self._ended)
 
     def with_invariants(self, evaluated: Mapping[str, int]) -> dict[Item, int]:
-        """The counts of the run, and how often each invariant had something to judge."""
+        """The counts of the run, and the number of evaluations of each invariant."""
         return {**self._counts, **{("invariants", name): count for name, count in evaluated.items()}}
 
     def _add(self, group: Group, name: str, times: int = 1) -> None:

@@ -55,7 +55,7 @@ def keep(arena: Arena, shrunk: Shrunk, first: Finding, folder: Path) -> Kept:
 def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> str:
     """A scenario that was made from ``origin`` as the text of a file in ``folder``.
 
-    The tables, traces and classes that lie beside the origin are named by their way from that folder.
+    The tables, traces and classes beside the origin are named by their path relative to that folder.
     """
     ways = {
         name: Path(os.path.relpath((origin.base_dir / name).resolve(), folder.resolve())).as_posix()

@@ -37,7 +37,7 @@ class Finding:
     probes: dict[str, int] = field(default_factory=dict)
     events: int = 0
     cpu_s: float = 0.0
-    #: How often each fault, message, refusal and invariant was exercised; empty unless that was asked for.
+    #: How often each fault, message, error code and invariant was exercised; empty unless requested.
     exercised: dict[Item, int] = field(default_factory=dict)
 
     @property

@@ -26,7 +26,7 @@ from feitian_sim.scenario import load
 from feitian_sim.scenario.invariants import known_invariants
 from feitian_sim.scenario.platform.wiring import checker_of
 
-#: Most seeds in a worker's batch, and fewest batches of a worker: all workers then end at about the same time.
+#: Maximum seeds per batch, and minimum batches per worker: all workers then end at about the same time.
 _BATCH = 25
 _BATCHES_OF_A_WORKER = 8
 _LOOK_EVERY_S = 0.5
@@ -57,7 +57,7 @@ class Hunt:
     reached: Counter[str] = field(default_factory=Counter)
     #: A digest over the digests of all seeds, in order of the seeds.
     digests: dict[int, str] = field(default_factory=dict)
-    #: Empty unless it was asked for.
+    #: Empty unless requested.
     coverage: Coverage = field(default_factory=Coverage)
 
     def take(self, finding: Finding) -> None:
@@ -161,7 +161,7 @@ def judge_batch(
 
 
 def remedies(arena: Arena, unjudged: Collection[str]) -> dict[str, tuple[str, str]]:
-    """For each of these invariants of a check: its claim, and what would give it something to judge."""
+    """For each of these invariants of a check: its claim, and the remedy that would get it evaluated."""
     faults = "; most also need faults, and the profile none draws none" if arena.profile == "none" else ""
     return {one.id: (one.claim, one.advice() + faults) for one in _invariants(arena) if one.id in unjudged}
 
@@ -180,7 +180,7 @@ def refuse_idle_invariants(arena: Arena) -> None:
 
 
 def _invariants(arena: Arena) -> list[Invariant]:
-    """The invariants that apply to the scenario with all its loads; a single trial may lack some."""
+    """The invariants that apply to the scenario with all its loads; a single trial may have fewer."""
     whole = arena.scenario(arena.trial(0)).scenario.model_copy(update={"load": arena.loaded.scenario.load})
     checker = checker_of(whole, FactBus(lambda: 0))
     assert checker is not None

@@ -24,7 +24,7 @@ from feitian_sim.scenario.load_kinds import KINDS
 from feitian_sim.workloads.history_config import HistoryLoad
 
 T = TypeVar("T")
-#: The most runs that a shrinker may use.
+#: Maximum number of runs that a shrinker may use.
 BUDGET = 2000
 _HISTORIES = tuple(kind.name for kind in KINDS if issubclass(kind.config, HistoryLoad))
 _MS = 1_000_000
@@ -201,7 +201,7 @@ class Shrinker:
             lasts_ms = int(trial.duration.removesuffix("ms"))
         enough_ms = int(time_ns * slack) // _MS + 1
         if trial.after is not None and trial.invariants is None:
-            # A scenario that judges recovery must last until its core is healed.
+            # A scenario that checks recovery must last until its core is healed.
             enough_ms = max(enough_ms, int(trial.after.removesuffix("us")) // 1000 + 1)
         if time_ns and enough_ms < lasts_ms:
             self._try(replace(trial, duration=f"{enough_ms}ms"))
@@ -243,8 +243,7 @@ def _record_deviations(sim: Simulation, struck: list[dict[str, Any]]) -> None:
 
 
 def minimised(items: list[T], fails: Callable[[list[T]], bool]) -> list[T]:
-    """A list from which no single item can be left out so that it still fails; ``fails`` is asked about shorter lists
-    only.
+    """A failing list from which no single item can be removed; ``fails`` is called on shorter lists only.
 
     First halves of the list are removed, then quarters and so on; at last single items, until none of them can be
     removed.

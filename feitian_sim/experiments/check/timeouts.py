@@ -1,4 +1,4 @@
-"""Time-outs that are longer than a check waits for recovery: with them, a platform that works seems to have stalled."""
+"""Timeouts that are longer than a check waits for recovery: they make a working platform seem stalled."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from feitian_sim.checking.config import CheckConfig
 from feitian_sim.scenario import Scenario
 from feitian_sim.scenario.invariants import ids_and_names, safety_invariants
 
-#: The time-outs that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
+#: The timeouts that a recovery waits for. The invariants of Nuwa allow for its sessions by themselves.
 _KEYS = (
     "pangu.election.session",
     "pangu.heartbeat.timeout",
@@ -20,15 +20,15 @@ _KEYS = (
     "fuxi.heartbeat.timeout",
     "fuxi.tubo.patience",
 )
-#: A default of ``converge`` that is too short becomes this many times the longest time-out. Source: chosen; a recovery
-#: waits for some time-outs in a row.
+#: A default of ``converge`` that is too short becomes this many times the longest timeout. Source: chosen; a recovery
+#: waits for several timeouts in a row.
 _MARGIN = 3
 
 
 def fitted(scenario: Scenario, check: CheckConfig) -> tuple[CheckConfig, str]:
-    """The check as it suits the scenario's time-outs, and a note for the user; empty when it suits them as written.
+    """The check adjusted to the scenario's timeouts, and a note for the user (empty if it fits as written).
 
-    ``converge`` grows if ``extend_converge`` is set. A run too short for that is judged for safety only.
+    ``converge`` grows if ``extend_converge`` is set. A run too short for that is checked for safety only.
     """
     times_ns = {key: attrgetter(key)(scenario) for key in _KEYS if getattr(scenario, key.partition(".")[0]) is not None}
     slow = {key: time_ns for key, time_ns in times_ns.items() if time_ns >= check.converge}

@@ -36,10 +36,10 @@ from feitian_sim.scenario.roles import PROXY_ROLE, log_sizes, roles
 _FAULTS: TypeAdapter[tuple[Any, ...]] = TypeAdapter(tuple[FaultConfig, ...])
 #: Name of the streams that trials are drawn from, which no draw of the run uses.
 _STREAM = "check"
-#: Share of the seeds with faults of single messages that send every heartbeat to the end, to find late mistakes in them.
+#: Share of the seeds with faults of single messages that send every heartbeat to the end, to find late bugs.
 _EXPLICIT_TO_THE_END = 0.1
 #: Share of them that do so at least in the whole first phase. The others do so only around these faults, within a margin
-#: of so many election time-outs.
+#: of this many election timeouts.
 _EXPLICIT_IN_TROUBLE, _MARGIN = 0.25, 3
 
 
@@ -76,9 +76,9 @@ class Arena:
         if check is None:
             raise ScenarioError(f"{loaded.path}: there is no check section: add at least check: {{}}")
         self.loaded = loaded
-        #: The note says how the check was fitted to the scenario's time-outs.
+        #: The note says how the check was fitted to the scenario's timeouts.
         self.check, self.note = fitted(loaded.scenario, check)
-        #: The invariants that are left, where the time-outs rule out some.
+        #: The remaining invariants, where the timeouts rule out some.
         self._only = self.check.invariants if check.invariants is None else None
         #: Trials run so far in this process.
         self.judged = 0
@@ -136,7 +136,7 @@ class Arena:
         return range(1 if share == 1 else 0, self._down + 1 if share else 1)
 
     def _budget(self, lost_instead: int) -> BudgetConfig:
-        """The budget of a seed in which so many servers lose their disks instead of being down."""
+        """The budget of a seed in which ``lost_instead`` servers lose their disks instead of being down."""
         budget = self.check.budget
         nuwa = self.loaded.scenario.nuwa
         if budget.servers_down is None and nuwa is not None and nuwa.orders:

@@ -1,8 +1,8 @@
 """The assessment of one variant: its simulated years, the rare-event methods on its table, and the verdict.
 
-Repairs make new sets of disks that share data. So the table at the beginning stands for the first part of the horizon,
-and the table at the end of the first simulated run for the rest. The first part is a half, or less where most groups are
-repaired early.
+Repairs create new copysets (sets of disks that share data). So the initial table represents the first part of the
+horizon, and the table at the end of the first simulated run the rest. The first part is a half, or less where most groups
+are repaired early.
 """
 
 from __future__ import annotations
@@ -46,9 +46,9 @@ from feitian_sim.scenario.platform.batched import BatchedRuns, Outcome
 
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
-#: The horizon is at least so many times the usual wait for a repair.
+#: The horizon is at least this many times the usual wait for a repair.
 _REPAIRS_IN_HORIZON = 10
-#: The share of the time in which repairs may run, for their waits to be those of a single failure.
+#: Maximum share of the time in which repairs may run, for their waits to be those of a single failure.
 _BUSIEST = 0.3
 #: A probe ends after the first time, or the second if repairs are still open. Later ones count as never done.
 _PROBES_NS = (YEAR // 12, YEAR)
@@ -63,7 +63,7 @@ _REPLACE_AFTER = "faults.replace_after"
 
 @dataclass(frozen=True, slots=True)
 class Verdict:
-    """The judged findings of the methods, and the answer among them; ``why_none`` says what to do where there is none."""
+    """The cross-checked findings of the methods, and the answer; ``why_none``: the remedy if there is none."""
 
     findings: dict[Method, Finding]
     answer: Finding | None
@@ -92,7 +92,7 @@ class Assessment:
         self.faults = failure_sources(replace(loaded, scenario=scenario), self.horizon_ns, self._stream.child("targets"))
         tell("placing the data")
         self.runs = runs or BatchedRuns(loaded, tables=_TABLES)
-        #: What a reader must know of how the scenario was taken.
+        #: Notes for the reader on how the scenario was interpreted.
         self.notes = [*changes, *self.runs.left_out]
         self.notes += [problem.message for problem in loaded.warnings if problem.key != "pangu.survey"]
         assert scenario.pangu is not None
@@ -134,7 +134,7 @@ class Assessment:
         for run in range(self.scenario.runs):
             raise_if_requested()
             self._tell(f"run {run + 1} of {self.scenario.runs}")
-            # One nanosecond more, so that a strike at the very end is part of it.
+            # One nanosecond more, so that a fault at the very end is included.
             found.append(self.runs.simulate(run, self.scenario.faults, self.horizon_ns + 1, keep_table=run == 0))
         return found
 
@@ -149,14 +149,15 @@ class Assessment:
         else:
             self._tell("measuring repairs")
             # Repairs and new disks make disks unequally full, which slows repairs down: the last table is probed. A probe
-            # has the machines of the beginning, so that table does not serve where operations change them.
+            # has the initial machines, so that table cannot be used where operations change them.
             table = self.table if self.scenario.operations else self._last_table
             probe = partial(self._probe, None if table is self.table else self.runs.table_on(table.disks))
             waits = measured_waits(table, sources, probe, scrub_s, self._stream.child("probes"))
         for source, quantiles in zip(sources, waits.quantiles_s[:, 0], strict=True):
             usual_s = float(quantiles[np.searchsorted(waits.cells, 0.5)])
             if self._spares.is_tight and self._spares.takes_servers(source) and not self._assumes_spares:
-                # The wait is mostly that for the replacement, which a strike at a fixed time need not see end.
+                # The wait is mostly for the replacement, which after a fault at a fixed time need not arrive within the
+                # horizon.
                 usual_s = 0.0 if source.times_s else usual_s + min(source.mean_replace_s, YEAR / SECOND)
             is_short = self.horizon_ns < YEAR and math.inf > usual_s > self.horizon_s / _REPAIRS_IN_HORIZON
             if source.effect == "loss" and is_short:
@@ -253,7 +254,7 @@ class Assessment:
     def detection_notes(self, bottleneck: Bottleneck | None) -> list[str]:
         """After :meth:`verdict`: a note if the heartbeat timeout is most of the time at risk."""
         if bottleneck is not None and bottleneck.key == _REPLACE_AFTER:
-            # The waits below leave that for a replacement out.
+            # The waits below exclude the wait for a replacement.
             return []
         assert self.scenario.pangu is not None
         repaired = [outcome.recovery_mean_s for outcome in self.outcomes if outcome.repaired_pieces]
@@ -326,7 +327,7 @@ class Assessment:
         return f"that repairs put two pieces on one rack while fewer than {width} racks are left"
 
     def _stuck(self) -> str:
-        """The words for repairs that wait at the end of every run more surely than chance explains; empty if none do."""
+        """The caveat for repairs pending at the end of every run beyond what chance explains; empty if none are."""
         waiting = min((one.open_repairs for one in self.outcomes), default=0)
         ends_in_repair = any(
             self.horizon_s - source.times_s[-1] < self.horizon_s / BINS
@@ -343,7 +344,8 @@ class Assessment:
     def _spans(self) -> list[tuple[PieceTable, Span]]:
         if not self.outcomes:
             return [(self.table, Span(self.horizon_s))]
-        # A group that is repaired so many times keeps its first disks with probability exp(-repairs) until the end.
+        # A group that is repaired ``repairs`` times on average keeps its first disks to the end with probability
+        # exp(-repairs).
         repairs = max(self.outcomes[0].repaired_pieces / self.table.groups, 0.01)
         kept = steady.exp(-min(repairs, 700.0))
         middle = max(1, round(BINS * (1 / repairs - kept / (1 - kept))))
@@ -353,7 +355,7 @@ class Assessment:
     def _last_table(self) -> PieceTable:
         last = self.outcomes[0].disks
         assert last is not None
-        # A group that misses a piece at the end stands where it was at first.
+        # A group that misses a piece at the end gets its initial placement.
         short = np.unique(np.flatnonzero(last == self.table.disk_count) // last.shape[1])
         last[short] = self.table.disks[short]
         return self._table(last)
@@ -400,7 +402,7 @@ class Assessment:
             end_s, before = time_s + lasts_s, name
 
     def _closed_form(self) -> Amount | None:
-        """Lost groups by the Markov chain, where lives and repairs are exponential and all pieces alike."""
+        """Lost groups by the Markov chain, where lifetimes and repairs are exponential and all pieces alike."""
         repair, scheme, sources = self.config.repair, self.table.scheme, self.faults.sources
         if repair is None or not isinstance(repair.time, Exponential) or isinstance(scheme, LocalReconstruction):
             return None
@@ -428,7 +430,7 @@ class Assessment:
         )
 
     def _remedy(self, findings: dict[Method, Finding]) -> str:
-        """The remedy where no wanted method serves."""
+        """The remedy where no requested method gives a result."""
         other = best(findings)
         if other is not None:
             return f"{NAMES[other.method]} serves: --method {other.method}"

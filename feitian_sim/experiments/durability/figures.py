@@ -1,4 +1,4 @@
-"""The figures of durability: name, unit and definition of each, and how it follows from an assessment."""
+"""Durability metrics: name, unit and definition of each, and how it follows from an assessment."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ YEAR_S = YEAR / SECOND
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """A figure: its name in files, its words in tables, its unit and its definition."""
+    """A metric: its name in files, its label in tables, its unit and its definition."""
 
     name: str
     words: str
@@ -29,7 +29,7 @@ class Figure:
     definition: str
 
 
-#: The figures of losses; each comes from one method.
+#: The loss metrics; each comes from one method.
 OF_LOSSES = (
     Figure(
         "durability.nines", "nines", "",
@@ -48,7 +48,7 @@ OF_LOSSES = (
     ),
     Figure("durability.mttdl_s", "MTTDL", "s", "Mean time to data loss: the horizon over the incidents expected in it."),
 )  # fmt: skip
-#: The figures of the simulated runs, as means over them, and of the layout.
+#: The metrics of the simulated runs, as means over them, and of the layout.
 OF_RUNS = (
     Figure(
         "durability.unavailable_s", "unavailable in a year", "s",
@@ -81,7 +81,7 @@ FIGURES = (*OF_LOSSES, *OF_RUNS)
 
 
 def loss_figures(losses: Losses, horizon_s: float, data_bytes: int) -> dict[str, Amount]:
-    """The figures of :data:`OF_LOSSES` by name. Where no loss is possible, nines and MTTDL are infinite."""
+    """The metrics of :data:`OF_LOSSES` by name. Where no loss is possible, nines and MTTDL are infinite."""
     years = horizon_s / YEAR_S
     lost = _capped(losses.size_bytes * (1 / years), data_bytes)
     inverse = falling(losses.incidents, lambda count: 1 / count)
@@ -105,13 +105,13 @@ def any_loss(hazard: Amount) -> Amount:
 
 
 def falling(amount: Amount, function: Callable[[float], float]) -> Amount:
-    """A falling function of an amount, which is infinite at zero."""
+    """Apply to an amount a decreasing function that is infinite at zero."""
     value, low, high = (function(one) if one else math.inf for one in (amount.value, amount.high, amount.low))
     return Amount(value, low, high, amount.effective)
 
 
 def run_figures(assessment: Assessment) -> dict[str, Amount]:
-    """The figures of :data:`OF_RUNS` by name; without those of runs where nothing was simulated."""
+    """The metrics of :data:`OF_RUNS` by name; only those of the layout if nothing was simulated."""
     layout, cluster, outcomes = assessment.runs.layout, assessment.scenario.cluster, assessment.outcomes
     per_year = YEAR_S / assessment.horizon_s
     sim, stored = Simulation(assessment.scenario.seed), int(layout.used_bytes.sum()) / layout.data_bytes

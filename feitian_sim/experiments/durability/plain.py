@@ -12,7 +12,7 @@ from feitian_sim.kernel import SECOND
 from feitian_sim.pangu.durability.estimates import Amount, Floats, Losses, hazard_of
 from feitian_sim.scenario.platform.batched import Outcome
 
-#: Losses that follow each other so closely are one incident: the window of a burst in Ford et al., OSDI 2010.
+#: Losses within this time of each other are one incident: the window of a burst in Ford et al., OSDI 2010.
 _TOGETHER_NS = 120 * SECOND
 
 
@@ -26,7 +26,7 @@ def plain_losses(runs: Sequence[Outcome]) -> Losses:
 
 
 def _incidents(run: Outcome) -> list[list[int]]:
-    """Groups and bytes of each incident. A failure that only takes more of stripes that were lost before is none."""
+    """Groups and bytes of each incident. A failure that only hits stripes already lost is no incident."""
     found: list[list[int]] = []
     last_ns = -math.inf
     for (time_ns, _, size_bytes), groups in zip(run.losses, run.lost_groups, strict=True):

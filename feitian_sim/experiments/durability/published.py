@@ -1,4 +1,4 @@
-"""Single figures of durability for ``feitian validate``, each by the method that the validation names."""
+"""Single durability metrics for ``feitian validate``, each by the method that the validation names."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from feitian_sim.scenario.validation_config import OF_LOSSES, DurabilityEstimate
 
 @dataclass(frozen=True, slots=True)
 class Estimated:
-    """An estimate and its method in words; no amount where the method refused, and then the words say why."""
+    """An estimate and the name of its method; if the result was rejected, no amount, and the reason as well."""
 
     amount: Amount | None
     method: str
@@ -57,7 +57,7 @@ _OF_RUNS: Mapping[str, Callable[[Outcome], float]] = {
 
 
 class Estimator:
-    """Gives the estimates of one variant after another. A variant with the data of the one before is not placed again."""
+    """Computes the estimates of successive variants. Placement is reused if the data is unchanged."""
 
     def __init__(self) -> None:
         self._last: Assessment | None = None

@@ -24,7 +24,7 @@ class DurabilityResults:
 
     @property
     def digest(self) -> str:
-        """The digest of all figures."""
+        """The digest of all metrics."""
         return str(self.document["digest"])
 
     @property
@@ -36,7 +36,7 @@ class DurabilityResults:
 
     @property
     def table(self) -> pd.DataFrame:
-        """The table of the command, as text: a row for each figure and a column for each variant."""
+        """The table of the command, as text: a row for each metric and a column for each variant."""
         import pandas as pd
 
         columns = ["", *(one["label"] for one in self.document["variants"])]
@@ -49,7 +49,7 @@ class DurabilityResults:
 
     @property
     def remarks(self) -> list[str]:
-        """Refusals, bounds and notes that go with the table."""
+        """Rejections, bounds and notes that go with the table."""
         return remarks(self.document)
 
     def plot(self, name: str = "pareto") -> Any:

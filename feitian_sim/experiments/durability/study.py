@@ -1,7 +1,7 @@
-"""A study of durability: every variant of a scenario assessed under the same failures, and its results folder.
+"""A durability study: every variant of a scenario assessed under the same failures, and its results folder.
 
-The folder has ``durability.json`` with all figures, ``summary.csv`` with the same as a tidy table, the resolved
-scenario and a manifest. JSON has no infinity: an infinite value or end of an interval is null.
+The folder has ``durability.json`` with all metrics, ``summary.csv`` with the same as a tidy table, the resolved scenario
+and a manifest. JSON has no infinity: an infinite value or end of an interval is null.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from feitian_sim.trust import replaying
 DOCUMENT = "durability.json"
 #: Default number of simulated runs: the fewest that give traffic and repair times a useful interval.
 RUNS = 3
-#: Digits of the figures that are kept, and over which the digest is taken.
+#: Significant digits of the metrics that are stored, and over which the digest is taken.
 _DIGITS = 6
 
 
@@ -142,7 +142,7 @@ def _variant(loaded: Loaded, label: str, target: float | None, tell: Callable[[s
 
 
 def _method(assessment: Assessment, finding: Finding) -> dict[str, Any]:
-    """A finding; a refused one has no figures."""
+    """A finding as a document; a rejected one has no metrics."""
     losses, figures = finding.losses, {}
     if losses is not None and not finding.refused:
         amounts = loss_figures(losses, assessment.horizon_s, assessment.runs.layout.data_bytes)

@@ -1,4 +1,4 @@
-"""The document of a study of durability in words, for the terminal and for the page."""
+"""Formats the document of a durability study for the terminal and for the page."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _BOUNDS = {
 
 
 def cell_words(metric: Part, figures: Part, left_out: str = "") -> str:
-    """A figure with its interval and unit: ``1.2 (1.1 to 1.3) GB``; a dash where there is none."""
+    """A metric with its interval and unit: ``1.2 (1.1 to 1.3) GB``; a dash where there is none."""
     cell = figures.get(metric["name"])
     if cell is None:
         return "-"
@@ -68,7 +68,7 @@ def _short(value: float) -> str:
 
 
 def table_rows(document: Part) -> list[tuple[str, ...]]:
-    """A row for each figure, with a cell for each variant; then the method and its effective sample size."""
+    """A row for each metric, with a cell for each variant; then the method and its effective sample size."""
     variants = document["variants"]
     rows = [
         (metric["words"], *(cell_words(metric, one["figures"], one["left_out"]) for one in variants))
@@ -114,7 +114,7 @@ def _witnesses(variant: Part) -> str:
 
 
 def remarks(document: Part) -> list[str]:
-    """Remarks beside the table: variants that failed, refusals, bounds and notes."""
+    """Remarks beside the table: variants that failed, rejected results, bounds and notes."""
     lines = [f"failed: {one['label']}: {one['reason']}" for one in document["failed"]]
     said: dict[str, list[str]] = {}
     for one in document["variants"]:
@@ -136,9 +136,9 @@ def remarks(document: Part) -> list[str]:
 
 
 def answer_lines(document: Part) -> list[str]:
-    """The answer in sentences: who reaches the target, the most durable and the cheapest variant, and the fill.
+    """The answer in sentences: the variants that reach the target, the most durable, the cheapest, and the fill.
 
-    A variant is named alone only if its interval excludes a tie. Results that are refused or only bounds never win.
+    A variant is named alone only if its interval excludes a tie. Results that are rejected or only bounds never win.
     """
     variants = document["variants"]
     metrics = {metric["name"]: metric for metric in document["metrics"]}

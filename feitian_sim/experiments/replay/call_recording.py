@@ -1,4 +1,4 @@
-"""Recording of calls: repeats a finished run, and notes its calls and the lives of its daemons.
+"""Call recording: replays a finished run, and records its calls and the incarnations of its daemons.
 
 Runs repeat exactly. So ordinary runs keep no calls, and pay nothing for them.
 """
@@ -21,7 +21,7 @@ from feitian_sim.trust import replaying
 
 @dataclass(slots=True)
 class Stay:
-    """Time that a call spent at one process, or the life of a daemon. ``end_ns`` is None if it had not ended."""
+    """A span: a call at one process, or an incarnation of a daemon. ``end_ns`` is None if it had not ended."""
 
     machine: str
     process: str
@@ -46,20 +46,20 @@ class Call:
 
 
 class CallRecording:
-    """The calls that were made between two times, at most ``most``, and the lives of all daemons."""
+    """The calls made between two times, at most ``most``, and the incarnations of all daemons."""
 
     def __init__(self, from_s: float = 0.0, to_s: float = inf, most: float = inf) -> None:
         self._from_ns, self._to_ns, self._most = from_s * SECOND, to_s * SECOND, most
         #: By number, in order.
         self.calls: dict[int, Call] = {}
-        #: By machine, role and incarnation: the version and the life.
+        #: By machine, role and incarnation: the version and the span.
         self.lives: dict[tuple[str, str, int], tuple[str, Stay]] = {}
         #: Calls of that time for which there was no room, and when the first of them was made.
         self.left_out = 0
         self.full_at_s = inf
 
     def subscribe(self, facts: FactBus) -> None:
-        """Listen to a simulation of which nothing is built yet."""
+        """Subscribe to the facts of a simulation before anything is built."""
         facts.subscribe(CallMade, self._made)
         facts.subscribe(CallArrived, self._arrived)
         facts.subscribe(CallAnswered, self._answered)

@@ -1,4 +1,4 @@
-"""A chain of causes as lines for reading: what took long is shown, and the many short steps between are counted."""
+"""Formats a causal chain as lines: long steps are shown, and the many short steps between are counted."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ _NAMES_MOST = 3
 
 @dataclass(frozen=True, slots=True)
 class Hop:
-    """One step with the time since its cause, and in words the facts that were told in it."""
+    """One step with the time since its cause, and the facts emitted in it, as text."""
 
     step: Step
     took_ns: int
@@ -68,7 +68,7 @@ class Line:
 
 
 def hops_of(steps: Sequence[Step], facts: Callable[[int], tuple[str, ...]]) -> list[Hop]:
-    """The hops of a chain, newest first; ``facts(step)`` gives the words of the facts that were told in a step.
+    """The hops of a chain, newest first; ``facts(step)`` formats the facts emitted in a step.
 
     A message has two events if it had to wait at the receiver. They are one hop.
     """
@@ -99,7 +99,7 @@ def folded_lines(hops: Sequence[Hop]) -> list[Line]:
         hop = hops[place]
         if place in (0, last) or hop.took_ns >= enough_ns or hop.step.label[0] in (STATE, NO_ANSWER):
             return True
-        # What a fault did at its own instant is said by its name.
+        # Facts at the instant of the fault itself are implied by its name.
         return bool(hop.facts) and hop.step.time_ns > hops[-1].step.time_ns
 
     lines: list[Line] = []
@@ -136,7 +136,7 @@ def _line(hop: Hop) -> Line:
 
 
 def words(step: Step) -> str:
-    """A step in words."""
+    """Format a step as text."""
     if step.number == START:
         return "start of the simulation"
     sort, *names = step.label

@@ -1,9 +1,8 @@
 """``feitian diff``: finds the first event that differs between two stored runs of a scenario.
 
-Where both runs have stored all event lines, these are compared, whatever code made them. Otherwise a run is repeated
-from its folder with the present code, and the lines are kept in the window where the checkpoints differ. A repetition
-that does not match the stored checkpoints (the code has changed) is refused, because its lines would describe a third
-run.
+Where both runs have stored all event lines, these are compared, whatever code made them. Otherwise a run is replayed from
+its folder with the current code, and the lines are kept in the window where the checkpoints differ. A replay that does
+not match the stored checkpoints (the code has changed) is rejected, because its lines would describe a third run.
 """
 
 from __future__ import annotations

@@ -93,7 +93,7 @@ def fact_document(fact: FactLine | None) -> dict[str, Any] | None:
 
 
 def window_of(first: Sequence[Checkpoint], second: Sequence[Checkpoint]) -> Window | None:
-    """The window in which two traces begin to differ, by their checkpoints; None when they are equal."""
+    """The window in which two traces start to differ, by their checkpoints; None when they are equal."""
     if first[-1].chain == second[-1].chain and first[-1].number == second[-1].number:
         return None
     chains = {checkpoint.number: checkpoint.chain for checkpoint in second}
@@ -111,8 +111,7 @@ def located(
     lines: tuple[Iterable[EventLine], Iterable[EventLine]],
     facts: tuple[Iterable[FactLine], Iterable[FactLine]],
 ) -> Divergence | None:
-    """The first event of the window that differs; ``lines`` begin one event earlier, if possible. None: none
-    differs."""
+    """The first event of the window that differs, or None; ``lines`` start one event earlier, if possible."""
     emitted = tuple(_by_event(each, window) for each in facts)
     if not window.first and emitted[0].get(BEFORE_FIRST) != emitted[1].get(BEFORE_FIRST):
         return Divergence(BEFORE_FIRST, None, None, None)
@@ -156,7 +155,7 @@ def _instants(facts: Iterable[FactLine]) -> Iterator[list[FactLine]]:
 
 
 def _only(one: list[FactLine], other: list[FactLine]) -> FactLine | None:
-    """The first fact of ``one`` that ``other`` lacks, or has fewer times."""
+    """The first fact of the first list that is missing from ``other``, or occurs there fewer times."""
     left = Counter(fact.line for fact in other)
     for fact in one:
         if not left[fact.line]:

@@ -1,4 +1,4 @@
-"""The runs of a results folder, and how to repeat each. A run repeats exactly: what was not kept can be found again."""
+"""The runs of a results folder, and how to replay each. Replay is exact, so it recovers what was not stored."""
 
 from __future__ import annotations
 

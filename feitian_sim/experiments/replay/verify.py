@@ -68,7 +68,7 @@ def verify(directory: str | Path, listener: Listener | None = None) -> Verificat
     if is_durability:
         from feitian_sim.experiments.durability.study import repeated_digest
 
-        # One digest is over all figures of such a study.
+        # Such a study has one digest over all its metrics.
         compared.append(Compared(0, results.digest, repeated_digest(results.directory, manifest)))
     elif not runs:
         raise EnvironmentRefusal(f"{results.directory} lists no finished run, so there is nothing to verify")

@@ -27,33 +27,33 @@ from feitian_sim.scenario.lint.loads import load_names
 from feitian_sim.trust import replaying
 
 Asked = Literal["request", "job", "chunk", "fact"]
-#: Fields that say how long something took until its fact was told.
+#: Fields that hold the duration of the operation whose end a fact reports.
 _DURATIONS = ("ran_ns", "took_ns", "waited_ns")
 _VALUES_MOST = 4
-#: Most facts shown with one step.
+#: Maximum number of facts shown with one step.
 _FACTS_MOST = 2
 
 
 @dataclass(frozen=True, slots=True)
 class Why:
-    """Result: the fact that was asked about, and its chain of causes, newest first."""
+    """Result: the queried fact, and its chain of causes, newest first."""
 
     name: str
     directory: Path
     run: int
-    #: ``pangu.operation:712``, with its fields and the time at which it was told.
+    #: ``pangu.operation:712``, with its fields and the time at which it was emitted.
     fact: str
     time_s: float
     fields: dict[str, Any]
-    #: How long that had lasted of which the fact tells the end; None if it does not say.
+    #: Duration of the operation whose end the fact reports, or None.
     lasted_s: float | None
     hops: tuple[Hop, ...]
-    #: The root in words, with the line of the scenario file if it is a fault.
+    #: The root cause as text, with the line of the scenario file if it is a fault.
     root: str
 
     @property
     def title(self) -> str:
-        """The fact in words, with its time."""
+        """The fact as text, with its time."""
         return f"{fact_words(self.fact, self.fields)}, at {self.time_s:.3f} s" + (
             f", after {self.lasted_s:.6g} s" if self.lasted_s is not None else ""
         )
@@ -102,7 +102,7 @@ def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: 
     began_ns = _began_ns(fields, now_ns)
     chains = CauseChains(causes, tuple(load_names(loaded.scenario.load)))
     if told.kind == Unfinished.kind:
-        # It is told at the end of the run. What counts is what the operation was last waiting for.
+        # This fact is emitted at the end of the run. What counts is what the operation was last waiting for.
         label = (OPERATION, fields["ends_as"], fields["what"], fields["load"])
         step = chains.last_call_of(label, fields["start_ns"])
     steps = list(chains.back_from(step, began_ns))
@@ -120,7 +120,7 @@ def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: 
 
 
 def examples(directory: str | Path, run: int = 0) -> list[tuple[str, str]]:
-    """Options of ``feitian why`` that are worth asking for one run, each with what it is about."""
+    """Example options of ``feitian why`` for one run, each with a description."""
     return FactLookup(chosen(Results(directory), run).folder).examples()
 
 
@@ -135,14 +135,14 @@ def chosen(results: Results, run: int) -> Made:
 
 
 def _began_ns(fields: dict[str, Any], now_ns: int) -> int | None:
-    """When that began of which a fact tells the end; None if it does not say."""
+    """Start time of the operation whose end the fact reports, or None."""
     if "start_ns" in fields:
         return int(fields["start_ns"])
     return next((now_ns - int(fields[name]) for name in _DURATIONS if name in fields), None)
 
 
 def _facts_of(causes: Causes, done: Done, steps: list[Step], told: Told) -> Callable[[int], tuple[str, ...]]:
-    """The facts told in each step of a chain, in words. Those about single operations are left out: there are many."""
+    """The facts emitted in each step of a chain, as text, except the many about single operations."""
     numbers = np.array([step.number for step in steps[1:]], dtype=np.int32)
     found: dict[int, list[str]] = {}
     for kind, told_in in causes.told.items():

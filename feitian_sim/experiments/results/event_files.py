@@ -1,8 +1,8 @@
 """Event trace files of a run: written into its folder, and read from there.
 
 ``events.parquet`` has the checkpoints (events so far, time, chained hash). ``event-facts.parquet`` has every canonical
-fact with the number of the event that emitted it. ``event-lines.parquet`` has every event, if whole lines were asked
-for: its texts are dictionary-encoded and its numbers delta-encoded, so that an event takes a few bytes.
+fact with the number of the event that emitted it. ``event-lines.parquet`` has every event, if whole lines were requested:
+its texts are dictionary-encoded and its numbers delta-encoded, so that an event takes a few bytes.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Finds the fact that tells how something ended, in the tables of a finished run: of a request, a job or a chunk.
+"""Finds the fact that reports the outcome of a request, a job or a chunk, in the tables of a finished run.
 
-No list says which tables these are. A fact about a request of a load has the fields ``start_ns`` and ``load``, or an
-``owner`` that is called after the load, as ``pages-7`` is; one about a job or a chunk has a field of that name. So a new
-kind of load is found as soon as it tells facts.
+These tables are recognised by their fields. A fact about a request of a load has the fields ``start_ns`` and ``load``, or
+an ``owner`` named after the load, such as ``pages-7``; a fact about a job or a chunk has a field of that name. So a new
+kind of load is found as soon as it emits facts.
 """
 
 from __future__ import annotations
@@ -80,7 +80,7 @@ class FactLookup:
         return found
 
     def examples(self) -> list[tuple[str, str]]:
-        """What is worth asking about: the slowest request of each load and the first that failed, and the longest job."""
+        """Example queries: the slowest and the first failed request of each load, and the longest job."""
         found = []
         for load, kind, rows in self.requests():
             columns = self._columns(kind)
@@ -108,7 +108,7 @@ class FactLookup:
         return found
 
     def last_about(self, field: str, name: str) -> Told:
-        """The last fact with this value in ``field``; of several at one instant the one that says how long it took."""
+        """The last fact with this value in ``field``; of several at one instant, the one that has a duration."""
         latest: tuple[float, bool, Told] | None = None
         known: dict[Any, None] = {}
         for kind, names in self._kinds.items():

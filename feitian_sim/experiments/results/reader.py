@@ -3,9 +3,9 @@
 Tables are pandas DataFrames over all runs, with ``run`` as the first column. The function that draws figures is passed
 in, because reports are in a layer above experiments.
 
-Small files are read when the folder is opened, and keep their values whatever happens to the folder. Facts are read
-when they are needed. Running the same scenario again gives the same facts; a folder that has other results by then is
-refused.
+Small files are read when the folder is opened, and keep their values whatever happens to the folder. Facts are read when
+they are needed. Running the same scenario again gives the same facts; a folder that has other results by then is
+rejected.
 """
 
 from __future__ import annotations

@@ -22,8 +22,8 @@ class _Entry(BaseModel):
 class BatchHistory(_Entry):
     """Batch of a rollout. ``verdict``: of its gate; ``waits`` while that is open, empty without one.
 
-    ``got``: how many of its machines had the version when the rollout went on; ``away``: how many of the others did not
-    answer then; ``got_s``: when the last of them got it.
+    ``got``: how many of its machines had the version when the rollout continued; ``away``: how many of the others were
+    offline then; ``got_s``: when the last of them got it.
     """
 
     role: str
@@ -58,7 +58,7 @@ class RolloutHistory(_Entry):
 
     @property
     def what(self) -> str:
-        """The versions in words."""
+        """The versions as text."""
         versions = ", ".join(f"{module} {version}" for module, version in self.versions.items())
         return versions or "deployment of the platform"
 
@@ -73,7 +73,7 @@ class OpenGate(_Entry):
 
 
 def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
-    """The rollouts of a run in their order, those that were refused included."""
+    """The rollouts of a run in order, including rejected ones."""
     ended = {row["rollout"]: row for row in fact_rows(tables, "dayu.rollout_ended")}
     pauses = {row["rollout"]: row for row in fact_rows(tables, "dayu.pause_changed")}
     found = []
@@ -123,7 +123,7 @@ def open_gate(tables: Tables) -> OpenGate | None:
 
 
 def gates_judged(tables: Tables) -> int:
-    """Number of gates at which it was decided whether the rollout goes on."""
+    """Number of gates that were evaluated."""
     return len({(row["rollout"], row["place"]) for row in fact_rows(tables, "dayu.gate_judged")})
 
 
@@ -134,7 +134,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
     machines = _Machines(tables)
     found = []
     for row, following in zip(ordered, [*ordered[1:], {"time_s": end_s, "is_back": True}], strict=True):
-        # On the way back there are no gates.
+        # A rollback has no gates.
         place = -1 if row["is_back"] else row["place"]
         gate = judged.get(place) or waits.get(place) or {}
         found.append(
@@ -155,7 +155,7 @@ def _batches(tables: Tables, rollout: int, end_s: float) -> tuple[BatchHistory, 
 
 
 class _Machines:
-    """Versions on the machines of a run over time, and when the machines were away."""
+    """Versions on the machines of a run over time, and when the machines were offline."""
 
     def __init__(self, tables: Tables) -> None:
         # By role, packages included.
@@ -175,16 +175,17 @@ class _Machines:
         self._away = sorted(changes)
 
     def reached(self, batch: dict[str, Any], following: dict[str, Any]) -> dict[str, Any]:
-        """Progress of a batch when the following one was ordered."""
+        """Progress of a batch when the next one started."""
         role, version, got_s, until_s = batch["role"], batch["version"], batch["time_s"], following["time_s"]
         away = {machine: is_away for time_s, machine, is_away in self._away if time_s <= until_s}
-        # Who has a package already does not fetch it, and the rollout goes on when all have it that are not away.
+        # A machine that has a package already does not fetch it, and the rollout continues once all online machines have
+        # it.
         all_have = role.endswith(PACKAGE) and not following["is_back"]
         lacking = []
         for machine in batch["machines"].split():
             installed = [one for one in self._installed.get((machine, role), ()) if one[0] <= until_s]
             had = [self._first.get(role, ""), *(one for _, one in installed)]
-            # Packages stay beside each other.
+            # Several versions of a package can coexist.
             if version in (had if role.endswith(PACKAGE) else had[-1:]):
                 got_s = max([got_s, *(time_s for time_s, one in installed if one == version)])
             elif not all_have or away.get(machine, False):

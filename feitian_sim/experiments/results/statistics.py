@@ -1,8 +1,8 @@
 """Statistics over runs: the mean of each metric and its 95 % confidence interval by Student's t.
 
-Runs are independent replications (substreams of one seed), so their values are a sample. A single run has no interval.
-A metric that some runs lack is averaged over the others, and their number is given. Where an operation of some run had
-not ended, the mean is a lower bound and its interval has no upper limit.
+Runs are independent replications (substreams of one seed), so their values are a sample. A single run has no interval. A
+metric that is missing from some runs is averaged over the others, and their number is given. Where an operation of some
+run had not ended, the mean is a lower bound and its interval has no upper limit.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ def _estimate(name: str, unit: str, values: list[float]) -> Estimate:
 def wilson(hits: int, trials: int, confidence: float = CONFIDENCE) -> tuple[float, float]:
     """Wilson's score interval of a proportion (JASA 22, 1927); with no hit its upper end is the rule of three's, 3/n."""
     if hits in (0, trials):
-        # One-sided: the proportion at which so many trials without exception have a probability of 5 %.
+        # One-sided: the proportion at which this many identical outcomes have a probability of 5 %.
         edge = min(1.0, -math.log(1 - confidence) / trials)
         return (0.0, edge) if hits == 0 else (1.0 - edge, 1.0)
     from scipy.stats import binomtest  # over a second of import

@@ -20,7 +20,7 @@ from feitian_sim.experiments.results.lock import FolderLock
 from feitian_sim.experiments.results.signals import deferred
 from feitian_sim.kernel import EnvironmentRefusal
 
-#: The least free disk space for a run: enough for a small run with its figures.
+#: Minimum free disk space for a run: enough for a small run with its figures.
 FREE_BYTES_LEAST = 16 << 20
 _FULL = (errno.ENOSPC, errno.EDQUOT, errno.EFBIG)
 

@@ -1,1 +1,1 @@
-"""Rollouts that the `dayu` commands steer."""
+"""Rollouts that the `dayu` commands control."""

@@ -1,9 +1,9 @@
-"""Rollouts that an operator steers: ``feitian dayu apply``, ``status``, ``rollback`` and ``serve``.
+"""Rollouts with manual approval: ``feitian dayu apply``, ``status``, ``rollback`` and ``serve``.
 
-A run ends at the first gate for which the scenario has no answer. The rollout folder keeps the scenario as it was given,
-the answers so far, and what the operator has ordered since. With one more answer the run is repeated from its beginning
-and goes on to the next gate. So a rollout can be left and taken up again, and its last run has the same digest as one
-that knew all answers.
+A run ends at the first gate for which the scenario has no answer. The rollout folder stores the original scenario, the
+answers so far, and the operator's later commands. With one more answer the run is replayed from the start and continues
+to the next gate. So a rollout can be left and resumed, and its last run has the same digest as a run given all answers in
+advance.
 """
 
 from __future__ import annotations
@@ -52,10 +52,10 @@ class Kept(BaseModel):
     #: The scenario as it was given, and its hash.
     scenario: dict[str, Any]
     config_hash: str
-    #: Whether the operator is asked at each gate.
+    #: Whether each gate needs manual approval.
     ask: bool
     answers: tuple[Answer, ...] = ()
-    #: The operator's orders after the end of the run, as settings of the scenario.
+    #: The operator's commands after the end of the run, as settings of the scenario.
     orders: tuple[_Order, ...] = ()
     rollouts: tuple[RolloutHistory, ...] = ()
     gate: OpenGate | None = None
@@ -74,7 +74,7 @@ class Kept(BaseModel):
 
     @property
     def is_steered(self) -> bool:
-        """Whether it has anything that another run would not give again."""
+        """Whether it has state that a fresh run would not reproduce: answers, commands or an open gate."""
         return bool(self.answers or self.orders or self.gate)
 
     @property
@@ -132,10 +132,10 @@ def apply(
     ask: bool,
     seen: str | None = None,
 ) -> Steered:
-    """Run the scenario with its rollouts, with ``ask`` to the first gate without an answer.
+    """Run the scenario with its rollouts; with ``ask``, up to the first gate without an answer.
 
-    ``answers`` are added to those that the folder has. Nothing is simulated if a gate is open and there is none.
-    ``seen``: the digest of the run to which they answer. They are refused if the rollout has moved on since.
+    ``answers`` are added to those in the folder. Nothing is simulated if a gate is open and there is no new answer.
+    ``seen``: the digest of the run that they answer. They are rejected if the rollout has advanced since.
     """
     loaded = source.load()
     folder = _folder(source, loaded)
@@ -166,7 +166,7 @@ def taken_up(source: Source, render: Render | None, listener: Listener | None) -
 
 
 def offered_answers(kept: Kept) -> dict[Answer, str]:
-    """The answers that make sense now, each with the reason for which it would be refused, or an empty text."""
+    """The answers that make sense now, each with the reason why it would be rejected, or an empty string."""
     last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
     if last is None:
         return {}
@@ -192,7 +192,7 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
 
 
 def roll_back(source: Source, render: Render | None, listener: Listener | None) -> Steered:
-    """Answer the open gate with a rollback, or order one after the end of the run."""
+    """Answer the open gate with a rollback, or request one after the end of the run."""
     folder, kept = (found := kept_at(source)).folder, found.kept
     if source.file.is_dir():
         raise EnvironmentRefusal(f"{source.file} is a folder: name the scenario's file, which is run again")
@@ -209,7 +209,7 @@ def _folder(source: Source, loaded: Loaded) -> Path:
 
 
 def _begun(loaded: Loaded, ask: bool) -> Kept:
-    """A rollout of which nothing is known yet."""
+    """The initial state of a new rollout."""
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
     asks = ask or config.ask
@@ -222,7 +222,7 @@ def _begun(loaded: Loaded, ask: bool) -> Kept:
 
 
 def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listener: Listener | None) -> Steered:
-    """Repeat the run with everything that the operator has said, and keep where it ends."""
+    """Replay the run with all answers and commands of the operator, and store where it ends."""
     said = [*kept.orders]
     if kept.ask:
         said += ["dayu.ask=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
@@ -251,11 +251,11 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
     return Steered(folder, now, done, len(kept.answers) - len(now.answers))
 
 
-# What the operator says
+# The operator's answers and commands
 
 
 def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
-    """Add answers. Raises EnvironmentRefusal for a rollback of a version that has no way back."""
+    """Add answers. Raises EnvironmentRefusal for a rollback of a version that cannot be rolled back."""
     if kept.gate is not None and "rollback" in answers[:1] and (reason := _no_way_back(kept, kept.rollouts[-1])):
         raise EnvironmentRefusal(f"{reason}: answer go, pause or stop")
     return kept.model_copy(update={"answers": (*kept.answers, *answers)})
@@ -269,7 +269,7 @@ def _no_way_back(kept: Kept, rollout: RolloutHistory) -> str:
 
 
 def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
-    """Add an order at the end of the run, which then goes on for as long as the order should take."""
+    """Add a command at the end of the run, and extend the run by the time that the command should take."""
     last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
     loaded = source.load(kept.orders)
     scenario = loaded.scenario

@@ -29,7 +29,7 @@ from feitian_sim.experiments.runs.task import Outcome, Task, other_code, tried, 
 from feitian_sim.kernel import EnvironmentRefusal
 
 Tasks = Mapping[int, Task]
-#: A run is given up after so many of its processes were killed.
+#: A run is abandoned after this many of its processes were killed.
 _DEATHS = 2
 _LOOK_EVERY_S = 0.5
 _DASK_TIMEOUT_S = 10
@@ -155,8 +155,8 @@ def engine_of(name: str, jobs: int, address: str | None = None) -> Engine:
 class _Worker(ForkServerProcess):
     """A process that does not import the program of its parent.
 
-    Tasks name users' own classes by their file, and hold nothing of that program. A user's script without
-    ``if __name__ == "__main__"`` would otherwise run again in each worker, and begin the same study there.
+    Tasks name users' own classes by their file, and hold nothing of that program. A user's script without ``if __name__
+    == "__main__"`` would otherwise run again in each worker, and start the same study there.
     """
 
     @staticmethod

@@ -34,14 +34,14 @@ class Progress:
 
     @property
     def remaining_s(self) -> float | None:
-        """Expected wall time to the end; None at the very beginning."""
+        """Expected wall time to the end; None at the very start."""
         if self.done_ratio < 0.01:
             return None
         return (self.elapsed_s - self.setup_s) * (1 / self.done_ratio - 1)
 
     @property
     def events_per_s(self) -> float:
-        """Events per wall second since the experiment began."""
+        """Events per wall second since the experiment started."""
         return self.events / self.elapsed_s if self.elapsed_s > 0 else 0.0
 
 

@@ -1,7 +1,7 @@
-"""Folder of one run: its facts, its metrics, the answers of its queries, and the file ``DONE``, which is written last.
+"""Folder of one run: its facts, its metrics, its query answers, and the file ``DONE``, written last.
 
-The folder is written under a temporary name and then renamed. So if two processes carry out the same run (one was taken
-for dead), the result of the first to finish is kept, and a killed run never leaves a partial folder.
+The folder is written under a temporary name and then renamed. So if two processes execute the same run (one was presumed
+dead), the result of the first to finish is kept, and a killed run never leaves a partial folder.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""Makes sure that other processes import the same ``feitian_sim`` as this one, whatever the current directory holds.
+"""Makes other processes import the same ``feitian_sim`` as this one, whatever the current directory holds.
 
 A Python started with ``-c`` or ``-m``, as every worker of ``multiprocessing`` is, searches the current directory first,
-and would import a folder ``feitian_sim`` there. So it gets its parent's module path, and is told not to search the
-current directory by itself. Processes that this one does not start (Dask's, on other machines) are asked for the hash
-of their code.
+and would import a folder ``feitian_sim`` there. So it gets its parent's module path, with that search disabled. Processes
+that this one does not start (Dask's, on other machines) are checked by the hash of their code.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """Runs a scenario once: builds the platform, simulates, and computes the metrics from the facts.
 
-Wall and processor time are read here, outside the simulation, and never reach it.
+Wall and CPU time are read here, outside the simulation, and never reach it.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from feitian_sim.kernel.metric import Tables
 from feitian_sim.scenario import Loaded
 from feitian_sim.scenario.platform.wiring import build
 
-#: Processor seconds of the runs after which their memory is freed; a search for it takes a tenth of a second or more.
+#: CPU seconds of runs between garbage collections; a collection takes a tenth of a second or more.
 _FREE_AFTER_S = 2.0
 _unfreed_s = 0.0
 
@@ -32,7 +32,7 @@ class Done:
     record: RunRecord
     facts: FactTables
     tables: Tables
-    #: Its event trace, if one was asked for.
+    #: Its event trace, if one was requested.
     recorder: EventRecorder | None = None
 
 

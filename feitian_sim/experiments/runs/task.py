@@ -1,4 +1,4 @@
-"""Task: one run of a study, which any process can carry out; its results are files.
+"""Task: one run of a study, which any process can execute; its results are files.
 
 A process needs only the task and the files that it names. So a worker in another process or on another machine does the
 same as the parent would. The result of a run is read back from its folder.
@@ -48,7 +48,7 @@ class Task:
 
 
 def tried(task: Task) -> Outcome:
-    """Carry out one run and write its results; returns the reason when it fails."""
+    """Execute one run and write its results; returns the reason when it fails."""
     try:
         with trusting(task.trust):
             loaded = _loaded(task.path, task.overrides, task.seed, task.runs, task.data, task.run_hash)

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 #: Relative differences: one below the first decides only if no goal has a larger one; one below the second never does.
 _MARGINS = (0.05, 0.01)
-#: The most advantages, prices or failed expectations that a sentence lists.
+#: Maximum number of advantages, prices or failed expectations that a sentence lists.
 _MAX_LISTED = 2
 
 

@@ -62,7 +62,7 @@ def main_rows(document: Part, room: int) -> list[TableRow]:
     wanted = max(sum(len(goals[name]) for name in kept), min(len(goals), 2 * room // 3))
     head = expectation_rows(document, room - wanted - len(head)) + head
     left = room - len(head) - sum(len(goals[name]) for name in kept)
-    # That the first goals do not differ significantly is part of the answer; of the others, those that do go first.
+    # The first two goals are shown even without a significant difference; of the others, significant ones go first.
     names = list(goals)
     for name in (*names[:2], *sorted(names[2:], key=lambda name: not is_significant(by_name[name]))):
         if name not in kept and len(goals[name]) <= left:

@@ -22,7 +22,7 @@ from feitian_sim.experiments.results.statistics import CONFIDENCE, interval, mea
 from feitian_sim.kernel.metric import AtLeast, most
 
 Method = Literal["equal", "t", "Dunnett", "BCa", "censored", "none"]
-#: The fewest runs for a bootstrap: with fewer, the resamples hardly differ.
+#: Minimum number of runs for a bootstrap: with fewer, the resamples hardly differ.
 _FEWEST_FOR_BOOTSTRAP = 8
 _RESAMPLES = 2000
 _SKEWED = (".p50", ".p95", ".p99", ".p999", ".max")
@@ -99,7 +99,7 @@ def bootstrapped(name: str, values: Sequence[float], confidence: float) -> tuple
 
 @lru_cache(maxsize=256)
 def critical_value(variants: int, freedom: int, confidence: float = CONFIDENCE) -> float:
-    """Dunnett's two-sided critical value for so many comparisons with one baseline; Student's for one.
+    """Dunnett's two-sided critical value for ``variants`` comparisons with one baseline; Student's for one.
 
     The largest absolute value of ``variants`` t variables of ``freedom`` degrees, correlated by one half each, stays
     below it with the given confidence.

@@ -1,7 +1,7 @@
 """``feitian place``: surveys the data layouts that placement policies give, without simulating.
 
-Every variant places the same dataset on the same machines, with the draws of run 0 of the scenario's seed: the layout
-is the one that a run would begin with.
+Every variant places the same dataset on the same machines, with the draws of run 0 of the scenario's seed: the layout is
+the one that a run would start with.
 """
 
 from __future__ import annotations

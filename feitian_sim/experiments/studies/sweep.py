@@ -170,10 +170,10 @@ def sweep(path: str | Path, options: SweepOptions, listener: Listener | None = N
 
 @replaying()
 def resume(directory: str | Path, options: SweepOptions, listener: Listener | None = None) -> Swept:
-    """Carry out the missing runs of the sweep in, or beside, ``directory``.
+    """Execute the missing runs of the sweep in, or beside, ``directory``.
 
-    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its
-    scenario names code or outside files, unless the level is ``Trust.ALL``.
+    Raises EnvironmentRefusal when there is none, or when its scenario has changed, and ScenarioProblems when its scenario
+    names code or outside files, unless the level is ``Trust.ALL``.
     """
     root, name, present = unfinished(Path(directory))
     study = planned(present)

@@ -55,7 +55,7 @@ def _rule(loaded: Loaded, name: str) -> Rule:
 
 
 def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
-    """For each sample, whether the alarm fires when it has been judged."""
+    """For each sample, whether the alarm is firing after its evaluation."""
     book, one = AlarmBook([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
     found = []
     for time, value in zip(times, values, strict=True):

@@ -61,7 +61,7 @@ class Validated:
     known_gap: str | None
     bound: str | None = None
     left_out: str | None = None
-    #: The method of an estimate of durability; or why the method refused to give it.
+    #: The method of a durability estimate, or why its result was rejected.
     method: str | None = None
     #: Why the model cannot express the quantity.
     not_expressed: str | None = None
@@ -234,13 +234,13 @@ def _compared(published: Published, values: list[list[float]]) -> list[float]:
     if not others:
         return measured
     if len(measured) != len(others[0]):
-        # A run lacks the value.
+        # The value is missing from a run.
         return []
     return [_more(one, other, published.is_share) for one, other in zip(measured, others[0], strict=True)]
 
 
 def _more(one: float, other: float, is_share: bool) -> float:
-    """The excess of ``one`` over ``other``; a lower bound if either of them is one."""
+    """The excess of the first value over ``other``; a lower bound if either of them is one."""
     least, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
         for high, low in ((float(one), most(other)), (most(one), float(other)))

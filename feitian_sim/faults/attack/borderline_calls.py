@@ -1,17 +1,17 @@
 """Borderline calls of an attacker: real capabilities, used at the limits of what they permit.
 
-This is boundary value testing. A series is a few calls to one server. It shows a capability more than once, so the
-server judges it at first sight and from its cache.
+This is boundary value testing. A series is a few calls to one server. It presents a capability more than once, so the
+server checks it both on a cache miss and on a hit.
 
-- Time: calls just before and just after a capability begins or expires, by the clock of the server and with the tolerance
-  between clocks. Servers whose clocks are wrong are preferred.
+- Time: calls just before and just after a capability becomes valid or expires, by the clock of the server and with the
+  tolerance between clocks. Servers whose clocks are wrong are preferred.
 - Revocation: calls before and after a capability, the one above it, or its subject is revoked.
 - Scope: a capability with every permission but one, or for every path next to the one that is used.
 - Delegation: a link that differs from a valid one in one respect.
 - Form: a chain that is too long, or a pattern that is not valid.
 
-Calls of the first two kinds may be let through. They change nothing, and invariants ZG6 and ZG7 judge their verdicts.
-The others must be refused, and each is a fact like the other attempts (:mod:`.attack`).
+Calls of the first two kinds may be allowed. They change nothing, and invariants ZG6 and ZG7 check their verdicts. The
+others must be denied, and each is a fact like the other attempts (:mod:`.attack`).
 """
 
 from __future__ import annotations
@@ -46,9 +46,9 @@ from feitian_sim.zhongkui.verify import LONGEST_CHAIN
 LONG_NS = 36_500 * DAY
 #: From the first call of a series to the limit: enough to connect and to log in.
 _LEAD_NS = 20 * MILLISECOND
-#: A call that leaves so long before the limit arrives before it, in a healthy network.
+#: A call sent this long before the limit arrives before it, in a healthy network.
 _JUST_NS = MILLISECOND
-#: Times of the calls after a revocation was ordered: before, while and after the news spreads.
+#: Times of the calls after a revocation request: before, while and after the update propagates.
 _AFTER_ORDER_NS = (2 * MILLISECOND, 20 * MILLISECOND, 300 * MILLISECOND)
 _EVERYTHING = Grant.of(("nuwa://cell/**", "pangu://cell/**", "zhongkui://cell/**"), PERMISSIONS, 0, LONG_NS)
 _PATH, _OTHER_PATH, _NO_CHUNK = "/home/alice/notes", "/work/alice/copy", 1 << 30
@@ -63,7 +63,7 @@ _WEIGHTS = {
     "ill-formed": 1,
 }
 
-#: The calls of a series: the time from its beginning, and the capability that is shown.
+#: The calls of a series: the time from its start, and the capability that is presented.
 Series = list[tuple[int, Capability]]
 
 
@@ -95,7 +95,7 @@ class _Request:
 
 
 class BorderlineCalls:
-    """The borderline calls of the attack ``name``; ``operator`` orders the revocations."""
+    """The borderline calls of the attack ``name``; ``operator`` requests the revocations."""
 
     def __init__(self, context: LoadContext, config: AttackLoad, name: str, operator: ServiceCaller) -> None:
         authority = context.cell(AuthorityCell)
@@ -131,7 +131,7 @@ class BorderlineCalls:
     # Capabilities
 
     def _around(self, server: Machine, limit: str, lender: str) -> Series:
-        """Calls around the instant at which a server must begin or cease to accept a capability."""
+        """Calls around the instant at which a server must start or cease to accept a capability."""
         reading_ns = server.clock.wall_ns + _LEAD_NS
         if limit == "expiry":
             grant = replace(_EVERYTHING, expires_ns=max(0, reading_ns - self._skew_ns))
@@ -196,7 +196,7 @@ class BorderlineCalls:
     # Calls
 
     def _run(self, number: int, request: _Request, series: Series, attempt: str, ended: Ended) -> None:
-        """Make the calls from a process of their own. ``attempt``: their kind, if they must be refused."""
+        """Make the calls from a process of their own. ``attempt``: their kind, if they must be denied."""
         context, key, left = self._context, self._issuer.key_of(self._me), len(series)
         owner = self._sim.owner(f"load.{self._name}.borderline.{number}")
         machine = context.datacenter.machine(self._config.machine)

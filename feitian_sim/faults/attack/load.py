@@ -1,10 +1,10 @@
 """Attack load: a compromised machine tries to use capabilities that it has no right to.
 
-Each attempt is a real call through Kuafu, with a real capability made for it, to a server of Nuwa, Pangu or the
-authority that serves others at the same time. The attacker has the key of its own user, who may read one directory, and
-all capabilities that have passed its machine, including those of a privileged user, but not the keys to them. Each
-attempt is a fact with the reason of its refusal; an attempt that succeeded counts as unauthorised. Calls at the limits
-of real capabilities are in :mod:`.borderline_calls`.
+Each attempt is a real call through Kuafu, with a real capability made for it, to a server of Nuwa, Pangu or the authority
+that serves others at the same time. The attacker has the key of its own user, who may read one directory, and all
+capabilities that have passed its machine, including those of a privileged user, but not the keys to them. Each attempt is
+a fact with the reason for its denial; an attempt that succeeded counts as unauthorised. Calls at the limits of real
+capabilities are in :mod:`.borderline_calls`.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ class Attack:
         office = authority.issuer
         self._me = f"user:{self.name}"
         self._key = office.key_of(self._me)
-        # An attempt must be refused for its own flaw, and not because the capability has expired meanwhile.
+        # An attempt must be denied for its own flaw, and not because the capability has expired meanwhile.
         issue = partial(office.issue, lifetime_ns=LONG_NS)
         self._own = issue(self._me, OWN_RESOURCES, OWN_PERMISSIONS)
         # A privileged user's capability, copied from the network; and one that is revoked before the attack.
@@ -68,7 +68,7 @@ class Attack:
         self._stolen = issue(self._victim, WANTED_RESOURCES, WANTED_PERMISSIONS)
         self._revoked = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS)
         self._expired = issue(self._me, WANTED_RESOURCES, WANTED_PERMISSIONS, lifetime_ns=0)
-        # Each of these lacks one thing that the attacker wants; the attacker alters that field.
+        # Each of these is missing one thing that the attacker wants; the attacker alters that field.
         self._short = (
             (issue(self._me, OWN_RESOURCES, WANTED_PERMISSIONS), self._with_resources),
             (issue(self._me, WANTED_RESOURCES, OWN_PERMISSIONS), self._with_permissions),
@@ -114,7 +114,7 @@ class Attack:
             )
 
     def start(self) -> None:
-        """See :class:`RunningLoad`: the attack begins after one of its capabilities has been revoked."""
+        """See :class:`RunningLoad`: the attack starts after one of its capabilities has been revoked."""
         self._sim.call_at(self.config.start, self._revoke)
         if self._borderline is not None:
             self._sim.call_at(self.config.start, self._borderline.start)

@@ -34,7 +34,7 @@ class ApplicationHost:
     #: Open already, with the credentials of a module of the platform. The kind registers its own handlers there.
     endpoint: Endpoint
     machine: Machine
-    #: What the FuxiMaster asked for: the application's name, its attempt, its description.
+    #: The FuxiMaster's start request: the application's name, its attempt, its description.
     start: StartMaster
     #: Finds the FuxiMaster, for the :class:`~feitian_sim.fuxi.appmaster.resource_client.ResourceClient`.
     directory: LeaderDirectory

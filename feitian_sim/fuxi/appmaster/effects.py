@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
-#: What a core calls a machine: its index, or its name.
+#: How a core identifies a machine: by its index or its name.
 Place = TypeVar("Place", int, str)
 
 

@@ -1,5 +1,4 @@
-"""An application master's calls to Tubos and worker runtimes: each is sent again until it is answered or the machine is
-lost."""
+"""An application master's calls to Tubos and worker runtimes, retried until answered or the machine is lost."""
 
 from __future__ import annotations
 
@@ -23,7 +22,7 @@ class MachineCalls:
         self._lost: dict[str, int] = {}
 
     def lost(self, machine: str) -> None:
-        """Stop repeating calls to a machine that is lost, and ignore their answers."""
+        """Stop retrying calls to a machine that is lost, and ignore their answers."""
         self._lost[machine] = self._lost.get(machine, 0) + 1
 
     def start(self, machine: str, spec: WorkerSpec, workers: Sequence[int]) -> None:
@@ -36,7 +35,7 @@ class MachineCalls:
         self._call(machine, tubo_at(machine), StopWorkers(self._app, self._attempt, tuple(workers)))
 
     def ask(self, machine: str, heard: Callable[[WorkersAre], object]) -> None:
-        """Ask the worker runtime which workers run on a machine."""
+        """Query the worker runtime for the workers that run on a machine."""
         message = AskWorkers(self._app, self._attempt, self._host.endpoint.address)
         self._call(machine, workers_at(machine), message, heard)
 
@@ -59,4 +58,4 @@ class MachineCalls:
 
 
 def nothing(_: object) -> None:
-    """The handler of an answer that needs no reaction."""
+    """No-op callback."""

@@ -1,15 +1,14 @@
-"""An application master's client of the FuxiMaster: it registers, requests units and receives grants, across
-fail-overs.
+"""An application master's client of the FuxiMaster: registers, requests and receives units, across failovers.
 
-The client keeps the application's requests as totals and sends changes. All changes of one instant go in one message,
-and only one message is under way; later changes go in the next. A message that is not answered is sent again under its
-number. A new FuxiMaster, or one that has missed a message, gets the full state. Grants are numbered too, so an
-application that has missed one registers again and gets the full state.
+The client keeps the application's requests as totals and sends changes. All changes of one instant go in one message, and
+only one message is in flight; later changes go in the next. An unanswered message is retried with the same number. A new
+FuxiMaster, or one that has missed a message, gets the full state. Grants are numbered too, so an application that has
+missed one re-registers and gets the full state.
 
-``wanted`` is the number requested minus the number granted. A cancelled request can cross its grant on the network:
-both sides then count -1. The client corrects that to 0 at once. The application then has one unit more than it wants,
-and gives it back (:meth:`ResourceClient.return_unused`). ``holdings`` are the units that the application counts as its
-own. The Tubos know which of them really run, and give back allowances that no process uses.
+``wanted`` is the number requested minus the number granted. A cancelled request can cross its grant on the network: both
+sides then count -1. The client corrects that to 0 at once. The application then has one unit more than it wants, and
+returns it (:meth:`ResourceClient.return_unused`). ``holdings`` are the units that the application counts as its own. The
+Tubos know which of them really run, and return allowances that no process uses.
 """
 
 from __future__ import annotations
@@ -43,17 +42,22 @@ class AppEvents(Protocol):
     """The events that an application master learns from the FuxiMaster."""
 
     def granted(self, unit: int, machine: str, count: int) -> None:
-        """Units are granted: so many more workers may run on the machine."""
+        """Units are granted: ``count`` more workers may run on the machine."""
         ...
 
     def taken_back(self, unit: int, machine: str, count: int) -> None:
-        """Units are taken back: so many workers must end on the machine. After the grace period the Tubo kills those
-        that are left."""
+        """Units are revoked: ``count`` workers must end on the machine.
+
+        After the grace period the Tubo kills those that are left.
+        """
         ...
 
     def asked_back(self, unit: int, machine: str, count: int) -> None:
-        """Others have less than their fair share: end so many workers on the machine, each after its present instance,
-        and give their units back. There is no deadline. A negative count: so many less than asked before."""
+        """Soft preemption: end ``count`` workers on the machine, each after its current instance, and return the units.
+
+        Other applications have less than their fair share. There is no deadline. A negative count reduces an earlier
+        request.
+        """
         ...
 
     def lost(self, machine: str) -> None:
@@ -225,9 +229,8 @@ class ResourceClient:
     def given_back(self, unit: int, machine: str, count: int) -> None:
         """Subtract units whose workers have ended, or were stopped by the application.
 
-        To be called for workers that the application told the Tubo to stop, and for those that the Tubo reports as
-        gone; not for those that end because their units were taken back, which :meth:`AppEvents.taken_back` has
-        subtracted.
+        To be called for workers that the application had the Tubo stop, and for those that the Tubo reports as gone; not
+        for those that end because their units were revoked, which :meth:`AppEvents.taken_back` has subtracted.
         """
         left = self._holdings.get((unit, machine), 0) - count
         if left > 0:
@@ -236,7 +239,7 @@ class ResourceClient:
             self._holdings.pop((unit, machine), None)
 
     def return_unused(self, unit: int, machine: str, count: int) -> None:
-        """Give back granted units for which no worker was started; the message is repeated until the Tubo answers."""
+        """Return granted units for which no worker was started; the message is retried until the Tubo answers."""
         self.given_back(unit, machine, count)
         self._send_until_answered(tubo_at(machine), StopWorkers(self._app, self._attempt, (), ((unit, count),)))
 
@@ -245,18 +248,16 @@ class ResourceClient:
         self._send_until_answered("", BadMachine(self._app, machine, why))
 
     def end(self, ok: bool, why: str) -> None:
-        """Report that the application has ended. The FuxiMaster writes that down, then ends the processes that are
-        left."""
+        """Report that the application has ended. The FuxiMaster persists that, then ends the remaining processes."""
         if self._ended is None:
             self._ended = Ended(self._app, self._attempt, ok, why)
             self._send_until_answered("", self._ended)
 
     def _send_until_answered(self, address: str, message: object) -> None:
-        """Send a message to an address, or to the FuxiMaster, again and again until it is answered."""
+        """Send a message to an address, or to the FuxiMaster, and retry until it is answered."""
 
         def failed(error: CallError) -> None:
-            # A refused permission stays refused. After other errors the process may be starting, or a successor may
-            # answer.
+            # A denied permission is permanent. After other errors the process may be starting, or a successor may answer.
             if error.kind not in ("denied", "too-large"):
                 self._endpoint.owner.call_later(self._retry_ns, self._send_until_answered, address, message)
 
@@ -268,7 +269,7 @@ class ResourceClient:
     # Registering
 
     def _moved(self, _: str) -> None:
-        """There is another FuxiMaster. It does not know this application's requests."""
+        """Re-register after a failover: the new FuxiMaster does not know this application's requests."""
         self._registered = False
         self._under_way = None
         self._register()

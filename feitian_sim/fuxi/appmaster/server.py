@@ -1,8 +1,8 @@
-"""The process of an application master: what the drivers of jobs' and services' masters have in common.
+"""The process of an application master: the driver code shared by JobMasters and ServiceMasters.
 
-A subclass makes the pure core, carries out its decisions and keeps its state in Nuwa. This class registers with the
-FuxiMaster, passes events on to the core, and recovers the workers of an earlier attempt: it asks each machine on which
-the application holds units which workers run there. Recovery ends when all have answered or are lost, or after a time.
+A subclass creates the pure core, executes its decisions and keeps its state in Nuwa. This class registers with the
+FuxiMaster, passes events on to the core, and recovers the workers of an earlier attempt: it queries each machine on which
+the application holds units for its workers. Recovery ends when all have answered or are lost, or after a timeout.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class AppMasterServer(ABC):
         self.core: Any = None
         #: Units that an earlier attempt held, by unit and machine; None until the first registration.
         self._held: Mapping[tuple[int, str], int] | None = None
-        # Machines that have not said yet which workers run there.
+        # Machines that have not yet reported their workers.
         self._asked: dict[str, None] = {}
         self._look: Timer | None = None
         self._look_ns = -1
@@ -69,15 +69,15 @@ class AppMasterServer(ABC):
 
     @abstractmethod
     def _advance(self) -> None:
-        """Make the core when everything that it needs is known."""
+        """Create the core once all its inputs are known."""
 
     @abstractmethod
     def _act(self) -> None:
-        """Carry out what the core has decided."""
+        """Execute the core's decisions."""
 
     @abstractmethod
     def _adopt(self, machine: str, reply: WorkersAre) -> None:
-        """Tell the core which workers of an earlier attempt run on a machine."""
+        """Pass to the core the workers of an earlier attempt that run on a machine."""
 
     @abstractmethod
     def _emit_started(self) -> None:
@@ -85,7 +85,7 @@ class AppMasterServer(ABC):
 
     @abstractmethod
     def _reconcile_workers(self) -> None:
-        """Ask all machines which workers run there: nobody reports what ended while there was no FuxiMaster."""
+        """Query all machines for their workers: exits during a FuxiMaster outage are not reported."""
 
     def _place(self, machine: str) -> Any:
         """The core's name for a machine."""
@@ -99,7 +99,7 @@ class AppMasterServer(ABC):
     # Recovery
 
     def _recover_workers(self) -> None:
-        """Ask the machines on which an earlier attempt held units which workers run there."""
+        """Query the machines on which an earlier attempt held units for their workers."""
         assert self._held is not None, "the master has registered"
         self._asked = dict.fromkeys(machine for _, machine in self._held)
         for machine in list(self._asked):
@@ -120,7 +120,7 @@ class AppMasterServer(ABC):
         if self.core is not None and self.core.is_held:
             self._emit_started()
             self.update_core("finish_recovery")
-            # What an earlier attempt has there is known only now.
+            # The workers of an earlier attempt on disabled machines are known only now.
             for machine in self.link.disabled:
                 self.disabled(machine)
 
@@ -182,13 +182,13 @@ class AppMasterServer(ABC):
     # The core
 
     def update_core(self, method: str, *args: Any) -> None:
-        """Call a method of the core with the time, unless the application has ended, and carry out what it decides."""
+        """Call a method of the core with the time, unless the application has ended, and execute its decisions."""
         if self.core is not None and not self.core.is_over:
             getattr(self.core, method)(*args, self._clock.monotonic_ns)
             self._act()
 
     def _return_units(self, effects: WorkerEffects[Any]) -> None:
-        """Stop workers, and tell the FuxiMaster which units are free."""
+        """Stop workers, and report the free units to the FuxiMaster."""
         for (place, number), workers in effects.stops.items():
             machine = self._machine(place)
             self.calls.stop(machine, workers)

@@ -1,4 +1,4 @@
-"""Invariant of Fuxi's fail-overs (FX8): the death of a master or a Tubo neither kills nor doubles healthy processes."""
+"""Failover invariant (FX8): a master or Tubo crash neither kills nor duplicates healthy processes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class HealthyOnesGoOn(Invariant):
-    """FX8: judged at the end of each process, by the reason that its Tubo gives."""
+    """FX8: evaluated at the end of each process, from the reason that its Tubo reports."""
 
     id = "FX8"
     name = "fuxi.failover-keeps-workers"
@@ -33,9 +33,9 @@ class HealthyOnesGoOn(Invariant):
         self._known: dict[str, int] = {}
         self._taken_back: dict[tuple[str, int, str], int] = {}
         self._busy: dict[Name, str] = {}
-        #: The first worker that has done each instance.
+        #: The first worker that completed each instance.
         self._done: dict[tuple[str, str], Name] = {}
-        #: Workers that have done an instance that another has done too. Within a batch, the JobMaster stops them late.
+        #: Workers that completed an instance that another also completed. Within a batch, the JobMaster stops them late.
         self._raced: dict[Name, None] = {}
         self._alive: dict[str, dict[Name, None]] = {}
         self._doubled: dict[Name, str] = {}
@@ -70,7 +70,7 @@ class HealthyOnesGoOn(Invariant):
 
     @on("operations.ordered")
     def _operated(self, now_ns: int, fact: protocols.Ordered) -> None:
-        """Masters are moved away from a machine that is drained, also if it is returned before the drain has begun."""
+        """Masters are moved off a drained machine, even if it is returned before the drain has started."""
         if fact.action != "add":
             self._drained[fact.machine] = None
 
@@ -111,7 +111,7 @@ class HealthyOnesGoOn(Invariant):
 
     @on("fuxi.master_ordered")
     def _ordered(self, now_ns: int, fact: trace_facts.MasterOrdered) -> None:
-        """A further master of an application: the FuxiMaster that orders it must know of no living one."""
+        """The FuxiMaster may start another master of an application only if it knows of no live one."""
         for name in self._alive.get(fact.app, ()):
             self.evaluated += 1
             if self._known.get(name[0]) == fact.epoch and name[3] < fact.attempt and name[0] not in self._drained:

@@ -18,21 +18,21 @@ _REMEDY = "add a load of kind fuxi-jobs whose jobs end within the run"
 
 #: Loads that run jobs.
 JOBS = ("fuxi-jobs", "fuxi-trace")
-#: Ends of an attempt that are not the fault of its instance.
+#: Reasons for the end of an attempt that are not the instance's fault.
 _NO_FAILURES = ("taken back", "revoked", "raced", "machine lost")
 #: Number of a task, number of an instance.
 Instance = tuple[int, int]
 
 
 class JobSeen:
-    """The state of one job, by its facts."""
+    """The state of one job, reconstructed from its facts."""
 
     def __init__(self) -> None:
         #: The number of its latest JobMaster.
         self.life = 0
         self.numbers: dict[str, int] = {}
         self.instances: dict[int, int] = {}
-        #: By task: tasks that must be complete before it may begin.
+        #: By task: tasks that must be complete before it may start.
         self.after: dict[int, tuple[int, ...]] = {}
         #: By task: its committed instances.
         self.committed: dict[int, dict[int, None]] = {}
@@ -44,7 +44,7 @@ class JobSeen:
         return instance in self.committed.get(task, ())
 
     def first_open(self, task: int) -> int | None:
-        """A task that must be complete before this one and is not; None when there is none."""
+        """An incomplete predecessor of this task; None if there is none."""
         for before in self.after.get(task, ()):
             if len(self.committed.get(before, ())) < self.instances[before]:
                 return before
@@ -196,7 +196,7 @@ class DoneStaysDone(Invariant):
 
 
 class BadMachinesAreAvoided(Invariant):
-    """FX10 for the blacklists of jobs; each new JobMaster begins with an empty one."""
+    """FX10 for the blacklists of jobs; each new JobMaster starts with an empty blacklist."""
 
     id = "FX10j"
     name = "fuxi.blacklist-respected"
@@ -210,7 +210,7 @@ class BadMachinesAreAvoided(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # By job and attempt of its JobMaster: one that is cut off may still run beside its successor.
+        # By job and JobMaster attempt: a partitioned JobMaster may still run beside its successor.
         self._avoids: dict[tuple[str, int], dict[str, None]] = {}
 
     @on("fuxi.machine_avoided")
@@ -254,7 +254,7 @@ class OnlyFailuresCount(Invariant):
 
 
 class JobsEnd(Invariant):
-    """FX11: judged by the counts of the loads that submitted the jobs."""
+    """FX11: evaluated from the counts of the loads that submitted the jobs."""
 
     id = "FX11"
     name = "fuxi.jobs-finish"

@@ -15,7 +15,7 @@ _FILES, _DECLARED = "fuxi-files", "fuxi-packages"
 
 
 class WholeBeforeUse(Invariant):
-    """FX15: judged by what is on the disks."""
+    """FX15: evaluated from the contents of the disks."""
 
     id = "FX15"
     name = "fuxi.package-complete-before-use"

@@ -1,7 +1,7 @@
-"""Invariants of the partitions of services: one owner at a time, the whole key space, no write lost.
+"""Invariants of service partitions: one owner at a time, full key space coverage, no lost writes.
 
-Ownership is judged by the workers, not by their master. A worker owns a partition from loading it until it reports that
-it has dropped it, or until its lease has expired by its own clock: a paused process reports nothing.
+Ownership is derived from the workers, not from their master. A worker owns a partition from loading it until it reports
+that it has dropped it, or until its lease has expired by its own clock: a paused process reports nothing.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from feitian_sim.fuxi.service import facts as service_facts
 
 _SERVICES = ("fuxi-service",)
-#: Keys are hexadecimal. An empty ``high`` is the end of all keys; this is behind all of them.
+#: Keys are hexadecimal. An empty ``high`` is the end of the key space; this value sorts after all keys.
 _END = "~"
 
 

@@ -17,7 +17,7 @@ Amounts = tuple[int, ...]
 
 @dataclass(frozen=True, slots=True)
 class _Group:
-    """The account of a group: resources that it keeps, resources reserved for it besides, and its guaranteed minimum."""
+    """A group's accounting: resources it keeps, further resources reserved for it, and its guaranteed minimum."""
 
     stays: Amounts
     claimed: Amounts
@@ -25,7 +25,7 @@ class _Group:
 
     @property
     def borrowed(self) -> Amounts:
-        """What it has beyond its minimum; it borrows nothing if no amount is above zero."""
+        """The group's usage above its minimum; it borrows nothing if no amount is positive."""
         return tuple(has - sure for has, sure in zip(self.stays, self.minimum, strict=True))
 
     def is_owed(self, vector: Amounts) -> bool:

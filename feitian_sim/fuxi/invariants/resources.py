@@ -38,7 +38,7 @@ def vector_of(text: str) -> tuple[int, ...]:
 
 
 class MachinesHoldWhatFits(Invariant):
-    """FX1: judged by the processes that really run."""
+    """FX1: evaluated from the processes that actually run."""
 
     id = "FX1"
     name = "fuxi.no-overcommit"
@@ -81,7 +81,7 @@ class MachinesHoldWhatFits(Invariant):
 
 
 class QuotaIsKept(Invariant):
-    """FX2: judged at each grant. A group may also exceed its quota because machines were lost; that is no violation."""
+    """FX2: evaluated at each grant. Exceeding the quota because machines were lost is not a violation."""
 
     id = "FX2"
     name = "fuxi.quota-limits"
@@ -129,7 +129,7 @@ class BooksBalance(Invariant):
     needs = _FUXI
     claim = "resources granted equal those in use and returning, never below zero; at rest the FuxiMaster and Tubos agree"
 
-    #: The cell is at rest after this time without a change: no message is under way any more.
+    #: The cell is quiescent after this time without a change: no messages are in flight.
     _AT_REST_NS = 2_000_000_000
 
     def __init__(self, config: CheckConfig) -> None:
@@ -198,7 +198,7 @@ class DisabledGetNothing(Invariant):
 
 
 class NothingFreeBesideWhoWaits(Invariant):
-    """FX11a: judged after each periodic adjustment of the FuxiMaster."""
+    """FX11a: evaluated after each periodic adjustment of the FuxiMaster."""
 
     id = "FX11a"
     name = "fuxi.work-conserving"
@@ -239,7 +239,7 @@ class ProcessesAreWatched(Invariant):
     claim = "each start and end of a process is reported once, and a process that uses too much memory is ended soon"
     remedy = _REMEDY
 
-    #: The most time from its detection until the process is gone, on a healthy machine.
+    #: Maximum time from detection until the process is gone, on a healthy machine.
     _GONE_WITHIN_NS = 100_000_000
 
     def __init__(self, config: CheckConfig) -> None:
@@ -285,6 +285,6 @@ class ProcessesAreWatched(Invariant):
             self.broken(now_ns, f"{text} {(now_ns - due_ns) / 1e9:.2f} s after its Tubo had found it")
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the processes that are still there."""
+        """Check the processes that are still running."""
         for name, due_ns in self._over.items():
             self._late(now_ns, name, due_ns)

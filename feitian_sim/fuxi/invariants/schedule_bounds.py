@@ -29,7 +29,7 @@ class TaskTimes:
 
     def __init__(self, vector: tuple[int, ...], after: tuple[int, ...], along: tuple[int, ...]) -> None:
         self.vector = vector
-        #: Tasks that must be complete before an instance of this one begins, and before the last of this one ends.
+        #: Tasks that must be complete before an instance of this task starts, and before its last instance ends.
         self.after = after
         self.along = along
         self.times_ns: dict[int, int] = {}
@@ -45,7 +45,7 @@ class JobTimes:
         self._ends_ns: dict[int, int] = {}
 
     def begins_ns(self, task: int) -> int:
-        """The earliest time after the start of the job at which an instance of a task can begin to compute."""
+        """The earliest time after the job's start at which an instance of a task can start computing."""
         return max(map(self.ends_ns, self.tasks[task].after), default=0)
 
     def ends_ns(self, task: int) -> int:
@@ -69,7 +69,7 @@ class JobTimes:
 
 
 class NoFasterThanItsChain(Invariant):
-    """FX13: a task begins after the tasks that it waits for, and ends after those that it reads as a stream."""
+    """FX13: a task starts after the tasks that it waits for, and ends after those that it reads as a stream."""
 
     id = "FX13"
     name = "fuxi.critical-path-bound"
@@ -128,7 +128,7 @@ class NoFasterThanItsChain(Invariant):
 
 
 class NoFasterThanTheMachines(Invariant):
-    """FX14: judged at the end of each job, for every set of ended jobs that began since one of them."""
+    """FX14: evaluated at each job's end, for every set of ended jobs that started since one of them."""
 
     id = "FX14"
     name = "fuxi.capacity-bound"
@@ -144,7 +144,7 @@ class NoFasterThanTheMachines(Invariant):
         # Jobs whose JobMaster reported their end, until the FuxiMaster has stored it: a later JobMaster may report it
         # again.
         self._over_already: dict[str, None] = {}
-        # Jobs that have ended since the cell last had no job: when each began, and its work.
+        # Jobs that have ended since the cell was last idle: the start time and work of each.
         self._ended: list[tuple[int, tuple[int, ...]]] = []
 
     @on("fuxi.machine_offered")
@@ -156,7 +156,7 @@ class NoFasterThanTheMachines(Invariant):
         if fact.app in self._over_already:
             return
         if not self._open:
-            # A set with a pause in it is two sets; each is judged alone.
+            # An idle period splits the jobs into two sets, which are evaluated separately.
             self._ended.clear()
         self._open[fact.app] = None
 

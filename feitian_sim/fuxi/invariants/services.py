@@ -1,6 +1,6 @@
 """Liveness invariants of Fuxi's services: all keys are served, all workers run, and requests are answered.
 
-They judge by what the workers do and what the clients get, not by the table of the ServiceMaster.
+They are evaluated from what workers do and clients receive, not from the ServiceMaster's table.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ def _can_recover(core: Core) -> bool:
 
 
 class PartitionsAreServed(Promises):
-    """FX7L: a key is served while a living worker has it loaded, under a lease that has not expired."""
+    """FX7L: a key is served while a live worker has it loaded under an unexpired lease."""
 
     id = "FX7L"
     name = "fuxi.partitions-served"
@@ -36,7 +36,7 @@ class PartitionsAreServed(Promises):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        # By service: the keys at which a partition has ever begun or ended. A gap begins at one of them.
+        # By service: every key that has ever been a partition boundary. Any gap starts at one of them.
         self._bounds: dict[str, dict[str, None]] = {}
         self._loaded: dict[str, dict[tuple[int, int], service_facts.PartitionLoaded]] = {}
         self._until_ns: dict[tuple[str, int], int] = {}
@@ -64,7 +64,7 @@ class PartitionsAreServed(Promises):
         self._bounds.pop(fact.app, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The keys that nobody serves."""
+        """The keys that no worker serves."""
         for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
             loaded = self._loaded.get(app, {}).values()
             served = [one for one in loaded if self._until_ns.get((app, one.worker), 0) > now_ns]
@@ -75,7 +75,7 @@ class PartitionsAreServed(Promises):
 
 
 class WorkersAreReplaced(Promises):
-    """FX7n: judged at the end of the run, when the FuxiMaster says which requests wait, and why."""
+    """FX7n: evaluated at the end of the run, when the FuxiMaster reports its pending requests and their reasons."""
 
     id = "FX7n"
     name = "fuxi.workers-replaced"
@@ -119,7 +119,7 @@ class WorkersAreReplaced(Promises):
         self._overdue.pop((fact.app, fact.unit), None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """The roles that lack workers."""
+        """The roles with missing workers."""
         self._overdue.clear()
         for role, wanted in self._wanted.items() if _can_recover(self.core) else ():
             self.evaluated += 1
@@ -128,11 +128,11 @@ class WorkersAreReplaced(Promises):
                 yield Open(role, f"unit {role[1]} of {role[0]} has {count} of {wanted} processes")
 
     def overdue(self, now_ns: int, promise: Open, text: str) -> None:
-        """Keep it for the end."""
+        """Defer the violation until the end of the run."""
         self._overdue[promise.key] = text
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the roles for which no request waits."""
+        """Report a violation for each overdue role that has no pending request."""
         for text in self._overdue.values():
             self.broken(now_ns, f"{text}, and no request for more waits")
 
@@ -150,7 +150,7 @@ class RequestsAreAnswered(Invariant):
         super().__init__()
         self._core = core
         self._from_ns = core.healed_ns + core.bound_ns
-        # The parts of the key space that clients ask, and whether a request that began in the healthy core was answered.
+        # For each requested part of the key space: whether a request started in the healthy core was answered.
         self._is_served: dict[tuple[str, int], bool] = {}
 
     @on("fuxi.service_request")

@@ -1,4 +1,4 @@
-"""The invariant of orders to stop workers, which may overtake the orders to start them."""
+"""Invariant of worker stop commands, which may overtake the start commands."""
 
 from __future__ import annotations
 

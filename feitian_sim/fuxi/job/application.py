@@ -1,4 +1,4 @@
-"""Jobs as a kind of application: makes the JobMaster in a process that a Tubo has started."""
+"""Jobs as a kind of application: creates the JobMaster in a process that a Tubo has started."""
 
 from __future__ import annotations
 
@@ -67,10 +67,10 @@ class JobApplication:
 
 
 class QueueSampling:
-    """Samples how many jobs and instances wait and run (``fuxi.queue``), and changes nothing.
+    """Samples how many jobs and instances wait and run (``fuxi.queue``), without side effects.
 
-    At the end of the run, jobs that have not ended emit how far they have come, as their last JobMaster that was ready
-    knew it: also if it has died since, and the next one is still coming up.
+    At the end of the run, unfinished jobs emit their progress as known to their last ready JobMaster, even if that has
+    died since and its successor is still starting.
     """
 
     def __init__(self, sim: Simulation, servers: Mapping[str, JobServer]) -> None:

@@ -1,9 +1,9 @@
 """The job's blacklist of machines, in three levels (F9; Fuxi, VLDB 2014, sec. 4.3.2).
 
-An instance avoids a machine on which it failed. A task avoids a machine on which enough of its instances have failed,
-or on which its workers did not start. The job avoids a machine that enough of its tasks avoid, and tells the
-FuxiMaster, which disables a machine that different jobs report. The list is bounded, so that a job with a broken
-program does not blacklist the whole cell.
+An instance avoids a machine on which it failed. A task avoids a machine on which enough of its instances have failed, or
+on which its workers did not start. The job avoids a machine that enough of its tasks avoid, and reports it to the
+FuxiMaster, which disables a machine that different jobs report. The list is bounded, so that a job with a broken program
+does not blacklist the whole cell.
 """
 
 from __future__ import annotations
@@ -27,14 +27,14 @@ class Blacklist:
         self.job: dict[int, None] = {}
 
     def instance_failed(self, task: int, instance: int, machine: int) -> bool:
-        """Note that an instance failed on a machine. Returns whether its task begins to avoid the machine now."""
+        """Record that an instance failed on a machine. Returns whether its task newly blacklists the machine."""
         if not self._config.enabled:
             return False
         self._by_instance.setdefault((task, instance), {})[machine] = None
         return self._count(task, machine, instance)
 
     def worker_failed(self, task: int, worker: int, machine: int) -> bool:
-        """Note that a worker did not start on a machine. Returns whether its task begins to avoid the machine now."""
+        """Record that a worker did not start on a machine. Returns whether its task newly blacklists the machine."""
         return self._config.enabled and self._count(task, machine, ~worker)
 
     def _count(self, task: int, machine: int, what: int) -> bool:

@@ -56,7 +56,7 @@ class CommitTracker:
         # The results for the next snapshot, and those in the one that is being written.
         self._ended: list[_Entry] = []
         self._under_way: list[_Entry] = []
-        # Whether results may have been lost since the last snapshot began. The next one does not contain those.
+        # Whether results may have been lost since the last snapshot was started. The next snapshot omits those.
         self._has_losses = False
         #: Counts commits and losses, so that cached lists of outputs are known to be out of date.
         self.changes = 0

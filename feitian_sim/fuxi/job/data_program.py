@@ -1,8 +1,8 @@
-"""Programs that run on data: what an instance writes, and how long it computes, follow from what it has really read.
+"""Programs that run on real data: an instance's output and compute time follow from what it actually read.
 
-The content of an output lies with the output, on the disk of its machine or in its file in Pangu. So an output that is
-lost, written twice or read in the wrong place shows in the result of the job. The JobMaster plans with the estimates
-that every program gives (:class:`~.program.TaskProgram`). Transfers, disks and cores get the real amounts.
+The content of an output is stored with the output, on the disk of its machine or in its file in Pangu. So an output that
+is lost, written twice or read from the wrong place shows in the job's result. The JobMaster plans with the estimates that
+every program provides (:class:`~.program.TaskProgram`). Transfers, disks and cores get the real amounts.
 """
 
 from __future__ import annotations
@@ -37,10 +37,10 @@ class Content(Protocol):
 
 @record
 class DataOutput:
-    """The result of an instance: its computing time on a healthy core, and what it writes.
+    """The result of an instance: its compute time on a healthy core, and its output.
 
-    ``files``: the files that it writes if its task writes to Pangu: what is added to the name of the instance's file, and
-    the content. Without any, there is one file with all of the content.
+    ``files``: the files that it writes if its task writes to Pangu, each as a suffix for the instance's file name and the
+    content. If empty, one file holds all of the content.
     """
 
     compute_ns: int
@@ -69,13 +69,13 @@ class DataProgram(Protocol):
 
 @runtime_checkable
 class JobCommitter(Protocol):
-    """Makes the files of a job count. The job has succeeded only after that."""
+    """Commits the output files of a job. The job succeeds only after that."""
 
     def commit(self, host: ApplicationHost, files: Sequence[str]) -> Generator[Any, Any, str]:
         """Commit the files of all instances that write to Pangu, in the process of the JobMaster.
 
-        Returns why they cannot count, or an empty text. A JobMaster that dies before the job has ended is replaced, and
-        the next one commits once more.
+        Returns the reason if the commit fails, else an empty string. A JobMaster that dies before the job has ended is
+        replaced, and its successor commits again.
         """
         ...
 

@@ -28,7 +28,7 @@ from feitian_sim.kernel import (
     written,
 )
 
-#: Most instances of a task: with one more, the job's snapshot would not fit into a file of Nuwa.
+#: Maximum instances of a task: with one more, the job's snapshot would not fit into a Nuwa file.
 MOST_INSTANCES = 4_000_000
 _NAME = re.compile(r"^[A-Za-z0-9_][A-Za-z0-9_.-]*$")
 
@@ -110,7 +110,7 @@ def _edge(value: Any) -> Any:
     return {"mode": value} if isinstance(value, str) else value
 
 
-#: ``stream`` beside the full form.
+#: Accepts ``stream`` as shorthand for the full form.
 Edge = Annotated[EdgeConfig, BeforeValidator(_edge)]
 
 

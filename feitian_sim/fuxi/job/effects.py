@@ -1,4 +1,4 @@
-"""The decisions of a JobMaster after an event; its driver carries them out."""
+"""The decisions of a JobMaster after an event; its driver executes them."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ Piece = tuple[int, int, int]
 
 
 class Want(NamedTuple):
-    """Want ``delta`` more (or fewer) workers of a task; ``preferences``: changes by machine."""
+    """Request ``delta`` more (or fewer) workers for a task; ``preferences``: changes by machine."""
 
     task: int
     delta: int
@@ -22,7 +22,7 @@ class Want(NamedTuple):
 
 
 class Order(NamedTuple):
-    """Have a worker run an instance."""
+    """Command for a worker to run an instance."""
 
     worker: int
     machine: int

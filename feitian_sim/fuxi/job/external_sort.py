@@ -1,18 +1,18 @@
-"""External merge sort: what a sort writes to disk and reads again because its memory does not hold the data.
+"""External merge sort: the data that a sort spills to disk and reads back because it exceeds memory.
 
 An instance sorts as much as fits into its memory and writes it to disk as a *run*. It then merges runs, at most
-``fan_in`` at a time, until the last merge goes straight on to what the instance computes. Data that fits into the memory
-never touches the disk. Up to ``fan_in`` runs are written and read once. With more, the first merges take only as many
-runs as they must (Knuth, The Art of Computer Programming, vol. 3, sec. 5.4.9; Hadoop's ``Merger`` does the same).
+``fan_in`` at a time, until the last merge feeds the instance's computation directly. Data that fits into memory never
+touches the disk. Up to ``fan_in`` runs are written and read once. With more, the first merges take only as many runs as
+they must (Knuth, The Art of Computer Programming, vol. 3, sec. 5.4.9; Hadoop's ``Merger`` does the same).
 
-A hard disk loses time where data lies in small pieces, since its head must move to each of them:
+A hard disk loses time on data in small pieces, since it must seek to each of them:
 
 * A merge reads a little of each run in turn (``read_bytes``).
 * In a shuffle every consumer reads its part of every output. Twice as many producers and consumers make four times as
   many parts, each a quarter as long (Zhang et al., "Riffle", EuroSys 2018, sec. 2.2).
 
-The page cache of the operating system is not modelled: what is read soon after it was written comes from the disk. So a
-sort of little data for each machine takes longer here than it did.
+The page cache is not modelled: data read soon after it was written comes from the disk. So a sort with little data per
+machine takes longer here than in reality.
 """
 
 from __future__ import annotations
@@ -32,11 +32,11 @@ class ExternalSort:
     read_bytes: int
     #: Bytes of an earlier instance's output that are read at a time; 0: the consumer's whole part of it.
     part_bytes: int
-    #: Moves of the disk's head for each part.
+    #: Disk seeks per part.
     moves: int
 
     def runs(self, size_bytes: int) -> int:
-        """The sorted runs that this much data gives."""
+        """The number of sorted runs for this much data."""
         return -(-size_bytes // self.memory_bytes)
 
     def spilled_bytes(self, size_bytes: int) -> int:

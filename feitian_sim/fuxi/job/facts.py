@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("fuxi.job_started")
 class JobStarted(Fact):
-    """A JobMaster is ready to run its job: from the beginning, or as a later attempt from the state of the one before."""
+    """A JobMaster is ready to run its job: from scratch, or as a later attempt from its predecessor's state."""
 
     job: str
     attempt: int
@@ -15,13 +15,13 @@ class JobStarted(Fact):
     instances: int
     #: Instances that are in the snapshot.
     committed: int
-    #: Attempts of instances that run on under this JobMaster.
+    #: Running instance attempts that this JobMaster has adopted.
     adopted: int
 
 
 @fact("fuxi.task_started")
 class TaskStarted(Fact):
-    """The instances of a task may begin; ``after``: the tasks that it depends on, joined by commas."""
+    """The instances of a task may start; ``after``: the tasks that it depends on, joined by commas."""
 
     job: str
     task: str
@@ -36,7 +36,7 @@ class TaskEnded(Fact):
     job: str
     task: str
     instances: int
-    #: Begun by this attempt of the JobMaster.
+    #: Started by this attempt of the JobMaster.
     attempts: int
     backups: int
 
@@ -45,9 +45,9 @@ class TaskEnded(Fact):
 class JobEnded(Fact):
     """A JobMaster reports that its job has ended.
 
-    Times are means. For a worker: from the order to start it until it is ready. For an instance: the time that its
-    JobMaster measured, minus the time on its worker. ``critical_ns``: the longest path through the graph, where each
-    task takes as long as its longest instance computes.
+    Times are means. For a worker: from the start command until it is ready. For an instance: the time that its JobMaster
+    measured, minus the time on its worker. ``critical_ns``: the longest path through the graph, where each task takes as
+    long as its longest instance computes.
     """
 
     job: str
@@ -155,8 +155,7 @@ class InstancePhases(Fact):
 
 @fact("fuxi.task_phases", canonical=False)
 class TaskPhases(Fact):
-    """The times in which a task's instances read, computed and wrote on their workers; for a task that is done, or
-    was not when the run ended.
+    """The read, compute and write times of a task's instances; emitted when the task or the run ends.
 
     Only instances whose end was reported to this attempt of the JobMaster count, including those that lost a race.
     """
@@ -171,7 +170,7 @@ class TaskPhases(Fact):
 
 @fact("fuxi.instance_committed", canonical=False, detail=True)
 class InstanceCommitted(Fact):
-    """An instance is in the job's snapshot, so it is done, by this attempt. ``life``: the attempt of the JobMaster."""
+    """This attempt of an instance is committed to the job's snapshot. ``life``: the attempt of the JobMaster."""
 
     app: str
     task: str
@@ -255,7 +254,7 @@ class MachineAvoided(Fact):
 
 @fact("fuxi.job_bad_machine")
 class BadMachineFound(Fact):
-    """A job avoids a machine from now on, and has told the FuxiMaster."""
+    """A job has blacklisted a machine and reported it to the FuxiMaster."""
 
     job: str
     machine: str

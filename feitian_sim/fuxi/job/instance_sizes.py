@@ -30,7 +30,7 @@ class TaskSizes:
     output_bytes: Ints
     #: The parts of files that each instance reads; empty if the task reads none.
     splits: tuple[tuple[Split, ...], ...] = ()
-    #: What the user's own program is told about each instance; empty for a task without one.
+    #: The description of each instance for the user's program; empty for a task without a program.
     sights: tuple[InstanceSight, ...] = ()
 
     @property
@@ -128,7 +128,7 @@ def _amounts(amount: int | Distribution | tuple[int, ...], count: int, draws: St
 def _asked(
     plan: JobPlan, task: TaskPlan, offered: Ints, dealt: tuple[tuple[Split, ...], ...], takes: Sequence[Ints]
 ) -> TaskSizes:
-    """The sizes that the user's own program gives for each instance."""
+    """The sizes that the user's program returns for each instance."""
     program = task.program
     assert program is not None, f"{task.name} has no program"
     before = [plan.tasks[edge.source].name for edge in task.edges]

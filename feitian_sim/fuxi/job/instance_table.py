@@ -31,9 +31,9 @@ class InstanceTable:
         self.machine = array("i", [NONE]) * instances
         #: The worker that runs it. Workers of backups are stored elsewhere, since there are few.
         self.worker = array("q", [NONE]) * instances
-        #: Number of the attempt that was begun last, then of the one whose result counts.
+        #: Number of the latest attempt; once there is a valid result, of the attempt that produced it.
         self.attempt = array("i", [first_attempt]) * instances
-        #: Number of the attempt that was begun last; no number is used twice.
+        #: Number of the attempt that was started last; no number is used twice.
         self.begun = array("i", [first_attempt]) * instances
         self.failures = array("h", [0]) * instances
         self.began_ns = array("q", [0]) * instances

@@ -1,11 +1,11 @@
-"""The work of an instance on its worker: it reads its input, computes, and writes its output; each phase is measured.
+"""The work of an instance on its worker: read input, compute, write output. Each phase is measured.
 
 Input comes from parts of files in Pangu, from outputs in Pangu of earlier tasks, and from producers' machines
-(:mod:`.shuffle`): at once behind a barrier, in rounds along a stream. Output goes to one of the machine's own disks, or
-into a file of Pangu named after instance and attempt, so that two attempts never write the same file. The snapshot says
-which file counts. An instance that sorts (:mod:`.external_sort`) merges what it has read before it computes; that counts
-as reading. The phases do not overlap. An instance of a program that runs on data (:mod:`.data_program`) takes the content
-of what it has read, and the program says how long it computes and what it writes.
+(:mod:`.shuffle`): at once behind a barrier, in rounds along a stream. Output goes to a local disk, or into a Pangu file
+named after instance and attempt, so that two attempts never write the same file. The snapshot records which file is
+valid. An instance that sorts (:mod:`.external_sort`) merges its input before it computes; that counts as reading. The
+phases do not overlap. A program that runs on data (:mod:`.data_program`) receives the content that its instance has read,
+and determines the compute time and the output.
 
 A consumer that cannot fetch an output reports it, keeps what it has read, and fetches the output once it has been
 recomputed (Dean and Ghemawat, "MapReduce", OSDI 2004, section 3.3). Behind a barrier it releases its worker instead if
@@ -73,7 +73,7 @@ class InstanceWork:
     offers: tuple[Offer, ...] = ()
     #: How it will fail after computing; empty if it succeeds.
     failure: str = ""
-    #: All that it reads.
+    #: Total size of its input.
     input_bytes: int = 0
     #: None: it computes and writes by size alone.
     data: DataWork | None = None
@@ -105,10 +105,10 @@ class _Run:
         self._read_ns = self._computed_ns = 0
         # One bit for each producer of the present edge: whether its output has been read.
         self._have = 0
-        # Machines that did not have the output that they should have; reported with the next question.
+        # Machines on which an expected output was missing; reported with the next request.
         self._gone: tuple[int, ...] = ()
         self._output_bytes = work.output_bytes
-        # Of a program that runs on data: what it has read of earlier tasks, by producer, and what it writes.
+        # For a program that runs on data: its input from earlier tasks, by producer, and its output.
         self._taken: dict[tuple[str, Pattern], dict[int, Content]] = {}
         self._content: Content | None = None
         self._files: tuple[tuple[str, Content], ...] = ()
@@ -144,7 +144,7 @@ class _Run:
             self._request_outputs(number)
 
     def _request_outputs(self, number: int) -> None:
-        """Ask the master for the outputs that this instance does not have yet."""
+        """Query the master for the outputs that this instance does not have yet."""
         task, (task_number, instance, _) = self._work.task, self._work.piece
         self._context.endpoint.call(
             self._context.master,
@@ -205,7 +205,7 @@ class _Run:
         self._pull_offer(real, pulled)
 
     def _parts(self, offer: Offer, read: DataRead) -> list[Content | None]:
-        """Its part of each offered output; None for one that is not there any more."""
+        """This instance's part of each offered output; None for an output that no longer exists."""
         outputs = self._work.task.shuffles.outputs
         places = zip(offer.machines.tolist(), offer.instances.tolist(), strict=True)
         found = [outputs.content_of(offer.app, machine, offer.task, instance) for machine, instance in places]
@@ -218,7 +218,7 @@ class _Run:
         task.shuffles.pull(self._context.machine, self._context.owner, offer, task.instances, pulled, parts)
 
     def _sort(self) -> None:
-        """Sort what was read; what the memory does not hold goes to the disks and back."""
+        """Sort the input, spilling to disk whatever exceeds the memory."""
         task = self._work.task
         if task.sort is None:
             self._compute()

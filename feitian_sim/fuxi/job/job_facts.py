@@ -1,4 +1,4 @@
-"""Emits the facts of a JobMaster, and adds up the numbers of the last one."""
+"""Emits the facts of a JobMaster, and accumulates the totals for its final fact."""
 
 from __future__ import annotations
 
@@ -185,7 +185,7 @@ class JobRecorder:
         )
 
     def _compute_ns(self, task: TaskMaster) -> Ints:
-        """Computing times of a task's instances: of one that ran on data the measured one, as far as it is known."""
+        """Compute times of a task's instances; for instances that ran on data, the measured time if known."""
         measured = self._computed.get(task.number)
         if not measured:
             return task.sizes.compute_ns
@@ -210,7 +210,7 @@ class JobRecorder:
         }
 
     def open(self, scheduled: int, deciding_ns: int) -> None:
-        """The run has ended before the job: emit how far the job has come, and what runs."""
+        """The run has ended before the job: emit the job's progress and its running instances."""
         core, now_ns = self._core, self._sim.now
         starting = [now_ns - asked_ns for worker, asked_ns in self._starting.items() if worker in core.pool.workers]
         self._sim.emit(

@@ -1,8 +1,8 @@
-"""The decisions of a JobMaster. Pure: it is told events and times, and fills :class:`Effects`.
+"""The scheduling logic of a JobMaster. Pure: it receives events and times, and fills :class:`Effects`.
 
-After each event it decides which worker runs which instance, how many workers each task wants, and which workers stop.
-An instance goes waiting -> running -> ended -> committed (:mod:`.instance_table`). Only committed results are relied
-upon: consumers then start, workers forget the result, and a task and the job can end.
+After each event it decides which worker runs which instance, how many workers each task wants, and which workers stop. An
+instance goes waiting -> running -> ended -> committed (:mod:`.instance_table`). Only committed results are relied upon:
+consumers then start, workers forget the result, and a task and the job can end.
 """
 
 from __future__ import annotations
@@ -58,13 +58,13 @@ class JobMaster:
         self.streams = PipelinedEdges(self.tasks, config.stream_patience)
         self._holdings: dict[tuple[int, int], int] = {}
         self._look_ns: int | None = None
-        #: Instances of an earlier JobMaster that run on.
+        #: Running instances adopted from an earlier JobMaster.
         self.adopted = 0
         self.failed_attempts = 0
 
     @property
     def effects(self) -> Effects:
-        """The decisions that have not been carried out."""
+        """The decisions that have not been executed yet."""
         return self.pool.effects
 
     def take_effects(self) -> Effects:
@@ -82,10 +82,10 @@ class JobMaster:
         """Whether workers of an earlier attempt are still being recovered."""
         return self.pool.is_held
 
-    # Beginning
+    # Startup
 
     def begin(self, now_ns: int) -> None:
-        """Begin a job that has not run before."""
+        """Start a job that has not run before."""
         for task in self.tasks:
             task.fill()
         self._open(now_ns)
@@ -131,7 +131,7 @@ class JobMaster:
             self.pool.stop(worker)
 
     def finish_recovery(self, now_ns: int) -> None:
-        """All machines have reported or are given up: continue the job. Granted units without a worker get one."""
+        """Resume the job once all machines have reported or timed out. Granted units without a worker get one."""
         self.pool.is_held = False
         for task in self.tasks:
             task.fill()
@@ -161,7 +161,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def taken_back(self, number: int, machine: int, count: int, now_ns: int) -> None:
-        """Units of a task are taken back on a machine. Idle workers end first, then those that began last."""
+        """Units of a task are revoked on a machine. Idle workers end first, then the most recently assigned."""
         there = [worker for worker in self.pool.on(machine) if worker.task == number]
         there.sort(key=lambda worker: (worker.instance != NONE, worker.ready, -worker.given_ns, -worker.number))
         for worker in there[:count]:
@@ -229,7 +229,7 @@ class JobMaster:
         self.pool.settle(now_ns)
 
     def workers_gone(self, machine: int, workers: Iterable[int], why: str, now_ns: int) -> None:
-        """Workers have ended without being told to, or did not start."""
+        """Workers have exited unexpectedly, or did not start."""
         for name in workers:
             worker = self.pool.workers.get(name)
             if worker is None:
@@ -262,7 +262,7 @@ class JobMaster:
             number, instance, attempt = result.piece
             task = self.tasks[number]
             worker = pool.workers.get(result.worker)
-            # The JobMaster's time counts, but within a batch it hears of all results at once.
+            # The JobMaster's time is used, except within a batch, whose results it receives all at once.
             ended_ns = result.ended_ns if worker is not None and worker.ahead else now_ns
             if worker is not None and worker.instance == instance and worker.attempt == attempt:
                 backup, held_ns = task.backups.get(instance) == worker.number, ended_ns - worker.given_ns
@@ -373,7 +373,7 @@ class JobMaster:
     # Time and the snapshot
 
     def wake(self, now_ns: int) -> None:
-        """Look for stragglers, for workers that have been idle too long, and for producers that get no workers."""
+        """Check for stragglers, for workers that have been idle too long, and for producers that get no workers."""
         self._look_ns = None
         for worker in self.streams.look(now_ns):
             self.pool.stop(worker)
@@ -426,7 +426,7 @@ class JobMaster:
     # Helpers
 
     def _open(self, now_ns: int) -> None:
-        """Update which tasks may begin."""
+        """Update which tasks may start."""
         for task in self.tasks:
             ready = all(self._is_open(task, number) for number in range(len(task.plan.edges)))
             if ready != task.ready:

@@ -1,7 +1,7 @@
-"""The driver of one attempt of a JobMaster: it registers, keeps the snapshot, and carries out what the core decides.
+"""The driver of a JobMaster attempt: registers, maintains the snapshot, and executes the core's decisions.
 
-It comes up in three steps that run side by side: it registers with the FuxiMaster, looks up the job's input files in
-Pangu, and, as a later attempt, takes over the snapshot. A later attempt then recovers the workers that still run.
+Startup has three concurrent steps: it registers with the FuxiMaster, looks up the job's input files in Pangu, and, as a
+later attempt, takes over the snapshot. A later attempt then recovers the workers that still run.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ from feitian_sim.kuafu import IncomingCall
 
 
 class JobServer(AppMasterServer):
-    """One attempt of one job's master. Its core calls a machine by its index."""
+    """One attempt of one job's master. Its core identifies machines by index."""
 
     calls: WorkerCalls
     core: JobMaster | None
@@ -48,7 +48,7 @@ class JobServer(AppMasterServer):
         self._cell = cell
         self._plan = plan
         self._machines = host.datacenter.machines
-        # The job's inputs, and the snapshot of the attempt before; known when the steps of coming up have ended.
+        # The job's inputs, and the previous attempt's snapshot; known once startup has finished.
         self._splits: list[list[Split]] | None = None
         self._snapshot: Snapshot | None = None
         self._is_claimed = False
@@ -69,10 +69,10 @@ class JobServer(AppMasterServer):
         host.endpoint.serve(Results, self._results, BE_HEARD_BY_APPLICATION)
         host.endpoint.serve(AskOutputs, self._ask_outputs, BE_HEARD_BY_APPLICATION)
 
-    # Coming up
+    # Startup
 
     def start(self) -> None:
-        """Look up the inputs and open the snapshot; the registration is under way already."""
+        """Look up the inputs and open the snapshot; the registration is already in progress."""
         self._owner.process(self._look_up())
         self._file.open(self._opened)
 
@@ -148,7 +148,7 @@ class JobServer(AppMasterServer):
     def _reconcile_workers(self) -> None:
         core = self.core
         if core is not None:
-            # The FuxiMaster counts nothing as asked back when an application registers, and asks anew.
+            # When an application registers, the FuxiMaster resets its requests to return units, and sends them again.
             core.pool.to_return.clear()
         if core is None or core.is_held or core.is_over:
             return
@@ -158,12 +158,12 @@ class JobServer(AppMasterServer):
             for task in core.tasks:
                 starting = [number for number, ready in known.items() if not ready and number in task.workers]
                 if starting:
-                    # The order is idempotent. A Tubo that lost it starts the workers now.
+                    # The command is idempotent. A Tubo that lost it starts the workers now.
                     self.calls.start(name, self._spec(task.number), starting)
             self.calls.ask(name, partial(self._reconciled, place, [number for number, ready in known.items() if ready]))
 
     def _reconciled(self, place: int, known: list[int], reply: WorkersAre) -> None:
-        """Of the workers that were ready when a machine was asked, those that do not run there are gone."""
+        """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
         there = {state.worker: state.unit for state in reply.workers}
         self.update_core("results", place, reply.kept)
         self.update_core("workers_gone", place, [number for number in known if number not in there], "vanished")
@@ -190,7 +190,7 @@ class JobServer(AppMasterServer):
         self._reported(Report(call, message.machine, workers), "results", message.results)
 
     def _reported(self, report: Report, method: str, *args: Any) -> None:
-        """Tell the core what workers report, and answer them with their next instances."""
+        """Pass a report of workers to the core, and reply with their next instances."""
         self._report = report
         self.update_core(method, self._place(report.machine), *args)
         if self._report is not None:
@@ -259,7 +259,7 @@ class JobServer(AppMasterServer):
         return WorkerSpec(task + 1, plan.vector, plan.package, plan.memory_bytes, plan.threads)
 
     def _want(self, effects: Effects) -> None:
-        """Tell the FuxiMaster how many workers are wanted, and on which machines."""
+        """Send the FuxiMaster the number of workers wanted, and the preferred machines."""
         for want in effects.wants:
             plan = self._plan.tasks[want.task]
             preferences = [Preference("machine", self._machine(one), count) for one, count in want.preferences.items()]
@@ -274,7 +274,7 @@ class JobServer(AppMasterServer):
             )
 
     def _commit(self, committer: JobCommitter) -> Generator[Any, Any, None]:
-        """Let the files that the job has written count, then end it."""
+        """Commit the files that the job has written, then end it."""
         assert self.core is not None, "only a core decides"
         files = [
             output_file(task.plan.output_path, (task.number, instance, attempt))
@@ -294,9 +294,9 @@ class JobServer(AppMasterServer):
         self._file.close()
 
     def emit_open(self) -> None:
-        """The run is over: emit how far the job has come, unless it has ended or has not begun.
+        """At the end of the run, emit the job's progress, unless it has ended or has not started.
 
-        The process may have died before: then this is how far the job had come.
+        If the process has died, this is the progress at that time.
         """
         if self.core is not None and not self._has_ended:
             self._record.open(self.calls.scheduled, self.calls.deciding_ns)

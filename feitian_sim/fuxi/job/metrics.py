@@ -17,7 +17,7 @@ _JOB, _OPEN, _DECISIONS, _PHASES = "fuxi.job_ended", "fuxi.job_open", "fuxi.job_
 _ENDED, _SUBMITTED, _STARTED = "fuxi.app_ended", "fuxi.app_submitted", "fuxi.app_started"
 
 
-# Which jobs there are
+# Selecting jobs
 
 
 def _submissions(tables: Tables) -> dict[str, float]:
@@ -39,7 +39,7 @@ def open_jobs(tables: Tables) -> dict[str, float]:
 
 
 def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
-    """Jobs for whose end loads wait, and since when; ``steady``: only those of loads that go on."""
+    """Jobs that loads are waiting for, and since when; ``steady``: only those of continuing loads."""
     jobs = rows(tables.columns("run.unfinished"), ends_as=_ENDED)
     if not jobs:
         return {}
@@ -49,9 +49,9 @@ def _waited_for(tables: Tables, *, steady: bool = False) -> dict[str, float]:
 
 
 def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]) -> Durations | None:
-    """Values of the jobs that ended, and by name the values so far of the open ones.
+    """Combine the values of ended jobs with the values so far of open jobs (given by name).
 
-    Where no job has ended, those of a load that goes on may never end either: they are then lower bounds too.
+    If no job has ended, the jobs of a continuing load may never end either, so their values are lower bounds too.
     """
     if ended is None and not so_far:
         return None
@@ -62,7 +62,7 @@ def _with_open(tables: Tables, ended: Column | None, so_far: Mapping[str, float]
     return Durations(known, lasted[~recurs], lasted[recurs])
 
 
-# How many
+# Counts
 
 
 def _has_jobs(tables: Tables) -> bool:
@@ -84,7 +84,7 @@ def _open_count(tables: Tables) -> Measured:
     return float(len(open_jobs(tables))) if _has_jobs(tables) else None
 
 
-# How long
+# Durations
 
 
 def _completion(tables: Tables) -> Durations | None:
@@ -121,7 +121,7 @@ def _master_starts(tables: Tables) -> Durations | None:
     for app, time_s in zip(started["app"].tolist(), started["time_s"].tolist(), strict=True) if started else ():
         first.setdefault(app, time_s)
     waits = [time_s - since[app] for app, time_s in first.items() if app in since and time_s >= tables.warmup_s]
-    # After a fail-over the FuxiMaster may find a JobMaster whose start it has not seen.
+    # After a failover the FuxiMaster may find a JobMaster whose start it has not seen.
     known = {**first, **dict.fromkeys(tables.column("fuxi.job_started", "job").tolist())}
     lasted = {job: tables.duration_s - since_s for job, since_s in open_jobs(tables).items() if job not in known}
     return _with_open(tables, np.array(waits) if started and since else None, lasted)
@@ -186,7 +186,7 @@ def _summed(column: str) -> Callable[[Tables], float | None]:
 
 
 def _work(total: Callable[[Tables], float | None]) -> Callable[[Tables], Measured]:
-    """A total of the work of jobs: a lower bound while a job is open that is not one of a continuing load."""
+    """A total of the work of jobs; a lower bound while a job is open, unless its load is a continuing one."""
 
     def measured(tables: Tables) -> Measured:
         found, steady = total(tables), _waited_for(tables, steady=True)

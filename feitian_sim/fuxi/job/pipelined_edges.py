@@ -1,9 +1,8 @@
-"""Avoids deadlock on pipelined edges: consumers that wait for input must not hold the machines that their producers
-need.
+"""Deadlock avoidance on pipelined edges: waiting consumers must not starve their producers of machines.
 
 Consumers along a stream hold workers while they wait for output. If producers must run again, and their own consumers
-hold all machines, the job would never continue. So when a producer has waited for workers for some time, the same
-number of its consumers' workers is stopped, the youngest first. No more consumers begin until the producer has its
+hold all machines, the job would never continue. So when a producer has waited for workers until a timeout, the same
+number of its consumers' workers is stopped, the youngest first. No more consumers start until the producer has its
 workers.
 """
 
@@ -28,7 +27,7 @@ class PipelinedEdges:
                 if edge.stream:
                     self._consumers.setdefault(edge.source, []).append(task.number)
                     tasks[edge.source].is_streamed = True
-        # Since when each producer has waited for workers in vain, and the producers whose consumers must not begin.
+        # Since when each producer has been waiting for workers, and the producers whose consumers must not start.
         self._since: dict[int, int] = {}
         self.starving: dict[int, None] = {}
 

@@ -53,7 +53,7 @@ class TaskPlan:
     output_ratio: float = 0.0
     #: Output directory in Pangu; empty: the machine's own disk.
     output_path: str = ""
-    #: Most workers at once; 0: no limit.
+    #: Maximum concurrent workers; 0: no limit.
     workers: int = 0
     threads: bool = False
     package: str = ""
@@ -78,7 +78,7 @@ class JobPlan:
     user: str = "user"
     group: str = ""
     priority: int = 0
-    #: None: the files that its instances write to Pangu count at once.
+    #: None: the files that its instances write to Pangu need no commit.
     committer: JobCommitter | None = None
 
     def after(self) -> dict[str, list[str]]:

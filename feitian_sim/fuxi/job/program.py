@@ -1,11 +1,11 @@
-"""The programming framework: users' own tasks and jobs, named as ``file.py:Class``.
+"""The programming framework: user-defined tasks and jobs, named as ``file.py:Class``.
 
-A task's program says how long each instance computes and how much it writes. It may also say how much of its files the
-instance reads, and whether an attempt fails. It is told which input the instance is offered. A job's program describes
-whole jobs, one for each number, as a YAML file would. Both must be pure, with the same answer each time: a failed
-instance runs again, a straggler has a backup, and a restarted JobMaster asks again.
+A task's program determines how long each instance computes and how much it writes, and optionally how much of its files
+the instance reads and whether an attempt fails. It receives the input that the instance is offered. A job's program
+describes whole jobs, one for each number, as a YAML file would. Both must be pure and deterministic: a failed instance
+runs again, a straggler has a backup, and a restarted JobMaster calls them again.
 
-An answer is used as it is, or refused with the location of the method: nothing is rounded or cut off silently.
+A return value is used as it is, or rejected with the location of the method: nothing is silently rounded or truncated.
 """
 
 from __future__ import annotations

@@ -16,5 +16,5 @@ class JobCell:
         self.config = config
         self.outputs = LocalOutputs(datacenter)
         self.shuffles = Shuffles(datacenter, self.outputs, config.shuffle)
-        #: The content of files in Pangu, by path, for jobs that run on data. Only what has read a file may look here.
+        #: The content of files in Pangu, by path, for jobs that run on data. Access it only after reading the file.
         self.files: dict[str, Content] = {}

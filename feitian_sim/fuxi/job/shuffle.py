@@ -1,20 +1,19 @@
-"""The shuffle: consumers pull the output on producers' local disks over the network, in single transfers or in bundles.
+"""The shuffle: consumers pull outputs from producers' local disks, in single transfers or in bundles.
 
-A consumer has a few transfers at a time, each from one producer's disk through both network cards and the links between
-the racks. If the number of producers' machines times consumers is large, that would be a million transfers. Then
-consumers of one rack that begin within a window share *bundles*: one flow for each rack that has output for them
-(DESIGN rule 5). A bundle has the bytes of the transfers that it replaces, crosses the same links between the racks, has
-the weight of the transfers that would be under way, and is limited by the cards of the receiving machines. All cards of
-a rack's machines are one link with the sum of their capacities, and so are the disks; bundles of different consumers
-share these links.
+A consumer has a few transfers at a time, each from one producer's disk through both NICs and the links between the racks.
+If the number of producers' machines times consumers is large, that would be a million transfers. Then consumers of one
+rack that start within a window share *bundles*: one flow for each rack that has output for them (DESIGN rule 5). A bundle
+has the bytes of the transfers that it replaces, crosses the same links between the racks, has the weight of the transfers
+that would be in flight, and is limited by the NICs of the receiving machines. All NICs of a rack's machines are one link
+with the sum of their capacities, and so are the disks; bundles of different consumers share these links.
 
-Each consumer reads its part of every output by itself, so the head of the producer's disk moves for each part
-(:class:`Parts`), at the cost of queue depth 1.
+Each consumer reads its part of every output separately, so the producer's disk seeks for each part (:class:`Parts`), at
+the cost of queue depth 1.
 
-Bundles are less exact in four ways. Machines of a rack count as equally loaded, so one slow disk or card slows no
-transfer. Other traffic on a single card or disk has no effect. A bundle has the latency of its path once, not once for
-each of the transfers in a row. Consumers of one batch get their last byte together, and each waits up to a window at
-its beginning. With many small transfers these differences even out; a test compares both forms on 100 machines.
+Bundles are less exact in four ways. Machines of a rack count as equally loaded, so one slow disk or NIC slows no
+transfer. Other traffic on a single NIC or disk has no effect. A bundle has the latency of its path once, not once for
+each of the transfers in a row. Consumers of one batch get their last byte together, and each waits up to a window at the
+start. With many small transfers these differences even out; a test compares both forms on 100 machines.
 """
 
 from __future__ import annotations
@@ -36,7 +35,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 from feitian_sim.kernel.units import bytes_per_s
 
 Ints = npt.NDArray[np.int64]
-#: Gets the machines whose outputs are lost.
+#: Callback that receives the machines whose outputs are lost.
 Done = Callable[[tuple[int, ...]], object]
 
 
@@ -82,15 +81,15 @@ class Offer:
 class Parts:
     """The parts in which a consumer reads outputs."""
 
-    #: The consumer's number: consumers begin with different disks of a machine.
+    #: The consumer's number: consumers start with different disks of a machine.
     consumer: int
     #: Bytes of a part; 0: all that an output has for the consumer.
     size_bytes: int
-    #: Moves of the disk's head for each part.
+    #: Disk seeks per part.
     moves: int
 
     def moves_for(self, offer: Offer, size_bytes: int) -> int:
-        """Moves of the disk's head for so many bytes of an offer."""
+        """Disk seeks needed to read ``size_bytes`` of an offer."""
         return self.moves * -(-size_bytes // (self.size_bytes or offer.mean_bytes))
 
 
@@ -102,12 +101,12 @@ class Shuffles:
         self.outputs = outputs
         self.config = config
         self._bundles = Bundles(datacenter, config)
-        #: Transfers and bundles begun.
+        #: Transfers and bundles started.
         self.transfers = 0
 
     @property
     def bundles(self) -> int:
-        """Bundles begun so far."""
+        """Bundles started so far."""
         return self._bundles.begun
 
     def pull(
@@ -115,7 +114,7 @@ class Shuffles:
     ) -> None:
         """Pull an offer to the machine of a consumer, one of ``consumers``; then call ``done(lost)``.
 
-        ``parts``: how it reads the outputs; None: at a stretch.
+        ``parts``: how it reads the outputs; None: sequentially, without seeks.
         """
         sources = offer.by_machine()
         if not sources:
@@ -162,7 +161,7 @@ class _Pull:
         self._done = done
         self._parts = parts
         sources = offer.by_machine()
-        # Consumers begin with different machines: each with the one after its own.
+        # Consumers start with different machines: each with the machine after its own.
         first = next((place for place, (index, _) in enumerate(sources) if index >= machine.index), 0)
         self._waiting = deque(sources[first:] + sources[:first])
         self._active = 0
@@ -171,7 +170,7 @@ class _Pull:
         self._tries: dict[int, int] = {}
 
     def start(self) -> None:
-        """Begin as many transfers as may run at once."""
+        """Start as many transfers as may run concurrently."""
         for _ in range(min(self._shuffles.config.fetches, len(self._waiting))):
             self._next()
 
@@ -185,7 +184,7 @@ class _Pull:
         disk = self._disk(index)
         self._active += 1
         if disk is None and source.up:
-            # The producer's machine is asked, and answers.
+            # One round trip to the producer's machine, which replies that the output is missing.
             network = self._datacenter.network
             self._owner.call_later(2 * network.message_latency_ns(self._machine, source, 128), self._ended, index)
             return
@@ -200,7 +199,7 @@ class _Pull:
         )
 
     def _disk(self, index: int) -> Disk | None:
-        """The disk that stands for all those of a machine which have the offered outputs."""
+        """The disk that represents all of a machine's disks with the offered outputs."""
         offer, outputs = self._offer, self._shuffles.outputs
         there = offer.of(index)
         if self._parts is None:
@@ -222,8 +221,7 @@ class _Pull:
         )
 
     def _failed(self, index: int, size_bytes: int) -> None:
-        """The transfer made no progress for long. It is tried again if the output exists, and given up if it stays out
-        of reach."""
+        """The transfer has stalled. Retry if the output still exists; give up if it stays unreachable."""
         tries = self._tries[index] = self._tries.get(index, 0) + 1
         if tries < self._shuffles.config.tries and not self._is_gone(index):
             self._waiting.append((index, size_bytes))
@@ -252,7 +250,7 @@ class _Batch:
         self.callbacks: list[tuple[Owner, Callable[[], object]]] = []
         #: Bytes from each rack.
         self.total_bytes: dict[int, int] = {}
-        #: Moves of the heads of each rack's disks.
+        #: Seeks on each rack's disks.
         self.moves: dict[int, int] = {}
         self.machines: dict[int, None] = {}
         self.left = 0
@@ -322,10 +320,10 @@ class Bundles:
         )
 
     def _position(self, batch: _Batch, source: int, weight: float) -> None:
-        """Move the heads of a rack's disks for the parts that are read there."""
+        """Simulate the seeks on a rack's disks for the parts that are read there."""
         moves = batch.moves.get(source, 0)
         disks = [disk for machine in self._datacenter.racks[source].machines for disk in machine.disks]
-        # Each disk has the same share of the parts. One disk of each model stands for all of them.
+        # Each disk has the same share of the parts. One disk of each model represents all of them.
         one_of = {disk.config: disk for disk in disks}
         counts = Counter(disk.config for disk in disks)
         shares = [(one_of[model], moves * count // len(disks)) for model, count in counts.items()]
@@ -354,7 +352,7 @@ class Bundles:
                 owner.run(done)
 
     def _link(self, rack: int, what: str) -> int:
-        """All disks, their heads, or all cards of a rack's machines, as one link."""
+        """One aggregate link for all disks, all disk heads, or all NICs of a rack's machines."""
         link = self._links.get((rack, what))
         if link is None:
             network, machines = self._datacenter.network, self._datacenter.racks[rack].machines

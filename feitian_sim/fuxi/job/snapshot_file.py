@@ -1,8 +1,8 @@
-"""A job's snapshot in Nuwa: a new JobMaster reads it, claims it, and writes it under the version last known.
+"""A job's snapshot in Nuwa: a new JobMaster reads it, claims it, and updates it by compare-and-set.
 
-A JobMaster that finds another version has been replaced, and stops. After the loss of a session with Nuwa it is unknown
-whether the last write was done; the file itself tells. When the end of the job is durable in Nuwa, the FuxiMaster
-deletes the file.
+A JobMaster that finds another version has been replaced, and stops. After losing its Nuwa session it does not know
+whether the last write was applied, so it reads the file to check. When the end of the job is durable in Nuwa, the
+FuxiMaster deletes the file.
 """
 
 from __future__ import annotations
@@ -17,14 +17,14 @@ from feitian_sim.nuwa.results import Answer
 from feitian_sim.nuwa.versioned_file import VersionedFile
 
 FOLDERS = ("/fuxi/", SNAPSHOTS)
-#: The file is not as it was when its version was read.
+#: Errors meaning that the file has changed since its version was read.
 _MOVED = ("exists", "bad-version", "no-node")
 
 
 class SnapshotFile:
     """The file of one job, for one attempt of its master. ``client(number)``: the n-th session that it needs.
 
-    What Nuwa did not do is tried again after ``retry_ns``.
+    Failed Nuwa operations are retried after ``retry_ns``.
     """
 
     def __init__(
@@ -47,14 +47,14 @@ class SnapshotFile:
         self.writes = 0
 
     def open(self, then: Callable[[], object]) -> None:
-        """Open a session, then go on."""
+        """Open a session, then call ``then``."""
         self._sessions += 1
         self._client = client = self._make(self._sessions)
         self._file = VersionedFile(client, self.path)
         client.open(then)
 
     def claim(self, then: Callable[[Snapshot | None], object]) -> None:
-        """Take over from earlier attempts: from now on none of them can write. Goes on with what they wrote, or None."""
+        """Take over the file and fence earlier attempts. Calls ``then`` with their snapshot, or None."""
 
         def found(before: Snapshot | None) -> None:
             tasks = before.tasks if before is not None else ()
@@ -66,7 +66,7 @@ class SnapshotFile:
                 elif answer.error == "no-parent":
                     self._make_folders(lambda: self.claim(then))
                 elif answer.error in _MOVED:
-                    # The attempt before has written meanwhile: what it wrote counts.
+                    # The previous attempt has written meanwhile: its write counts.
                     self.claim(then)
                 else:
                     self._again(answer, lambda: self.claim(then))
@@ -76,7 +76,7 @@ class SnapshotFile:
         self._read(found)
 
     def _read(self, then: Callable[[Snapshot | None], object]) -> None:
-        """Read what is there; the snapshot of a later attempt shows that this one has been replaced."""
+        """Read the stored snapshot; if a later attempt wrote it, this attempt has been replaced."""
 
         def answered(answer: Answer) -> None:
             if answer.error == "no-node":
@@ -93,7 +93,7 @@ class SnapshotFile:
         self._file.read(answered)
 
     def write(self, snapshot: Snapshot, then: Callable[[], object]) -> None:
-        """Make a snapshot durable, then go on; an attempt that has been replaced never does."""
+        """Make a snapshot durable, then call ``then``, unless this attempt has been replaced."""
 
         def done(answer: Answer) -> None:
             if answer.ok:
@@ -116,13 +116,14 @@ class SnapshotFile:
                 self.writes += 1
                 then()
             else:
-                # What is there is an older one of this attempt: since the claim only later attempts could have written.
+                # The stored snapshot is an older one of this attempt: since the claim only later attempts could have
+                # written.
                 self.write(snapshot, then)
 
         self._read(found)
 
     def _again(self, answer: Answer, step: Callable[[], object]) -> None:
-        """Try a step once more, in a new session if this one is over."""
+        """Retry a step, in a new session if this one has expired."""
         if answer.error == "session-expired":
             self._owner.call_later(self._retry_ns, self.open, step)
         else:
@@ -141,6 +142,6 @@ class SnapshotFile:
         made(0)
 
     def close(self) -> None:
-        """Give the session up."""
+        """Close the session."""
         if self._client is not None:
             self._client.close()

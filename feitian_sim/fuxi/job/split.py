@@ -17,7 +17,7 @@ class Split:
 
 
 def first_bytes(parts: Sequence[Split], wanted: int) -> tuple[Split, ...]:
-    """The parts up to ``most`` bytes in total; the last one is cut."""
+    """The parts up to ``wanted`` bytes in total; the last one is truncated."""
     found: list[Split] = []
     for part in parts:
         if wanted <= 0:

@@ -20,7 +20,7 @@ from feitian_sim.fuxi.job.pending_instances import PendingInstances
 from feitian_sim.fuxi.job.plan import TaskPlan
 from feitian_sim.fuxi.worker.work import Work
 
-#: Most instances in one message.
+#: Maximum instances in one message.
 _LARGEST_BATCH = 100
 
 
@@ -78,7 +78,7 @@ class TaskMaster:
         #: Units requested and not granted, and the machines that are preferred for them.
         self.asked = 0
         self.preferred: dict[int, int] = {}
-        #: Whether its instances may begin.
+        #: Whether its instances may start.
         self.ready = False
         self.was_started = False
         self.was_ended = False
@@ -111,7 +111,7 @@ class TaskMaster:
         return not self.plan.output_path and bool(self.sizes.output_bytes.any())
 
     def fill(self) -> None:
-        """Let all instances wait that have no result and no worker."""
+        """Enqueue all instances that have no result and no worker."""
         waiting = self.table.with_state(WAITING)
         self.waiting.add(waiting[np.asarray(self.table.worker)[waiting] == NONE].tolist())
 
@@ -189,14 +189,14 @@ class TaskMaster:
     # together the workers get half of what waits, and then half of the rest, so that all end at nearly the same time.
 
     def fill_batch(self, worker: Worker, now_ns: int) -> dict[int, int]:
-        """Give a worker that has just got an instance as many more as it should have; returns their attempts."""
+        """Fill the batch of a worker that has just been assigned an instance; returns the added attempts."""
         table, waiting = self.table, self.waiting
         if table.finished < len(self.workers) or waiting.has_places or self.is_streamed:
             return {}
         mean_ns = table.finished_ns // table.finished
         most = min(len(waiting) // (2 * len(self.workers)), self._config.batch // max(1, mean_ns), _LARGEST_BATCH)
         for instance in waiting.take_oldest(most - 1, self._may_run_on(worker.machine)):
-            # Until it really begins, an instance is no straggler.
+            # An instance is not a straggler until it actually starts.
             now_ns += mean_ns
             worker.ahead[instance] = self._run_on(worker, instance, now_ns)
         self.ahead += len(worker.ahead)
@@ -256,7 +256,7 @@ class TaskMaster:
         return True
 
     def again(self, instance: int) -> None:
-        """Let an instance wait, to run again."""
+        """Requeue an instance to run again."""
         self.late.pop(instance, None)
         self.table.move(instance, WAITING)
         self.table.machine[instance] = NONE
@@ -282,7 +282,7 @@ class TaskMaster:
         """The machines to avoid, if they have changed since the last call."""
         if not self._refused and not self._avoid_sent and self._blacklist.is_empty:
             return None
-        # An instance that waits now may run on a machine that was refused before.
+        # An instance that waits now may be able to run on a machine that was rejected before.
         for machine in [one for one in self._refused if self._is_of_use(one)]:
             del self._refused[machine]
         avoid = tuple(sorted({**dict.fromkeys(self._blacklist.of(self.number)), **self._refused}))
@@ -292,8 +292,10 @@ class TaskMaster:
         return avoid
 
     def _is_of_use(self, machine: int) -> bool:
-        """Whether no instance waits, or a waiting one may run there. A backup does not run on the machine of its
-        original."""
+        """Whether no instance waits, or a waiting one may run on the machine.
+
+        A backup does not run on the machine of its original.
+        """
         if not len(self.waiting) and not self.late:
             return True
         others = (one for one in self.late if self.table.machine[one] != machine)

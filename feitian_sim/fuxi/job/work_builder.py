@@ -18,7 +18,7 @@ from feitian_sim.fuxi.job.shuffle import Ints, Offer, Shuffles
 from feitian_sim.fuxi.job.split import Split
 from feitian_sim.kernel import Stream
 
-#: A consumer along a stream gets an offer when one producer in this many is new to it, or when it then has all.
+#: A stream consumer gets an offer once 1 in this many producers has new output, or if the offer completes its input.
 _ROUND = 10
 #: A consumer is hot if it reads more than this multiple of the mean. Source: Spark, skewJoin.skewedPartitionFactor.
 _HOT = 5

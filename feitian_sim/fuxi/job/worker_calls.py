@@ -19,9 +19,9 @@ from feitian_sim.fuxi.worker.work import Work
 from feitian_sim.fuxi.worker_messages import Assign, Forget, Recall
 from feitian_sim.kuafu import CallError, IncomingCall
 
-#: So many results of a machine are forgotten with a message of their own, if no instance is sent there before.
+#: Send a separate Forget message once a machine has this many results to forget.
 _FORGET_AT_ONCE = 64
-#: Timeout of a batch, in expected times of a batch.
+#: Timeout of a batch, as a multiple of its expected duration.
 _BATCH_ENDS = 2
 
 
@@ -42,11 +42,11 @@ class WorkerCalls(MachineCalls):
         self._batch_ns = _BATCH_ENDS * config.batch
         #: The job's present workers, by number.
         self.workers: Mapping[int, Worker] = {}
-        # Results that machines may forget, and have not been told of yet.
+        # Results that machines may forget, for which no message has been sent yet.
         self._forgotten: dict[str, list[Piece]] = {}
         #: Instances scheduled, and the time spent on deciding about them.
         self.scheduled = self.deciding_ns = 0
-        # Decisions that are being computed, and since when there are any.
+        # Number of decisions being computed, and the start of the current busy period.
         self._deciding = self._since_ns = 0
 
     def forget(self, machine: str, pieces: Sequence[Piece]) -> None:
@@ -63,7 +63,7 @@ class WorkerCalls(MachineCalls):
         self._call(machine, workers_at(machine), Recall(self._app, self._attempt, tuple(workers)))
 
     def lost(self, machine: str) -> None:
-        """Stop repeating calls to a machine that is lost."""
+        """Stop retrying calls to a machine that is lost."""
         super().lost(machine)
         self._forgotten.pop(machine, None)
 

@@ -11,7 +11,7 @@ from feitian_sim.fuxi.job.task_master import TaskMaster, Worker
 
 #: Workers of one attempt of a JobMaster have numbers in a range of this size.
 WORKERS_PER_ATTEMPT = 10_000_000
-#: A request is reduced only if it is too large by at least one part in so many, or if nothing is needed any more.
+#: Hysteresis: a request is reduced only by at least 1/_SLACK of its size, or if nothing is needed any more.
 _SLACK = 8
 
 
@@ -95,17 +95,17 @@ class WorkerPool:
         return True
 
     def _is_misplaced(self, worker: Worker, task: TaskMaster) -> bool:
-        """With delay scheduling: whether a worker has ended its instance, and those that wait have their input elsewhere.
+        """With delay scheduling: whether a worker has finished and no waiting instance has input on its machine.
 
-        They wait for machines with their input then, which the FuxiMaster grants.
+        Those instances then wait until the FuxiMaster grants machines with their input.
         """
         waiting = task.waiting
         can_wait = worker.attempt > 0 and not self.is_held and waiting.has_places and len(waiting) > 0
         return can_wait and not waiting.is_at(worker.machine)
 
     def _prefer_less(self, task: TaskMaster, instance: int, worker: Worker) -> None:
-        """An instance begins: no request is to wait for the other machines with its input any more."""
-        # A machine that was granted is not preferred once more already.
+        """An instance starts: withdraw the preferences for the other machines with its input."""
+        # A grant has already reduced the preference for its machine.
         is_granted = worker.attempt == 0
         places = [place for place in task.waiting.places_of(instance) if not (is_granted and place == worker.machine)]
         less = {place: -1 for place in places if task.preferred.get(place)}
@@ -128,7 +128,7 @@ class WorkerPool:
                 self.end_soon(worker)
 
     def end_soon(self, worker: Worker) -> None:
-        """Stop a worker if it is idle; else recall what it has not begun, so that it can stop after its instance."""
+        """Stop a worker if it is idle; else recall its unstarted instances, so that it stops after the current one."""
         if worker.instance == NONE:
             self.stop(worker)
         elif worker.ahead:
@@ -188,7 +188,7 @@ class WorkerPool:
         if delta > 0:
             return task.waiting.preferences(delta, every_replica=self._delays)
         if self._delays and task.asked + delta > 0:
-            # Instances that have begun have taken theirs along.
+            # Instances that have started have already withdrawn their preferences.
             return {}
         surplus = sum(task.preferred.values()) - (task.asked + delta)
         changes: dict[int, int] = {}

@@ -16,7 +16,7 @@ from feitian_sim.kernel import ScenarioError
 from feitian_sim.runtime.custom_classes import Named, taken_apart
 from feitian_sim.runtime.lint import KeyPath
 
-#: The class that a user's own extends, with the methods that it must have.
+#: The base class of a user's own class, with the methods that it must have.
 TASK = ("feitian_sim.fuxi.job.program.TaskProgram", ("compute_ns", "output_bytes"))
 JOB = ("feitian_sim.fuxi.job.program.JobProgram", ("describe",))
 ROLE = ("feitian_sim.fuxi.service.program.PartitionProgram", ("load",))
@@ -68,7 +68,7 @@ def _of_tasks(tasks: Mapping[str, Any], path: KeyPath, *, at_file: bool = False)
 
 
 def _written(data: Any, number: KeyPath) -> KeyPath:
-    """A job stands under ``job``, or by itself."""
+    """The key path of a job, which is written either under ``job`` or directly."""
     said = _at(data, number)
     return (*number, "job") if isinstance(said, Mapping) and "job" in said else number
 

@@ -39,7 +39,7 @@ class TraceNoted(Fact):
 
 @fact("fuxi.job_stop_asked")
 class JobStopAsked(Fact):
-    """The user of a job asks for its stop, since its time limit is over."""
+    """The user requests that a job be stopped, because its time limit has expired."""
 
     load: str
     job: str
@@ -47,7 +47,7 @@ class JobStopAsked(Fact):
 
 @fact("fuxi.job_refused")
 class JobRefused(Fact):
-    """The FuxiMaster refused a job; ``why`` is the reason."""
+    """The FuxiMaster rejected a job; ``why`` is the reason."""
 
     load: str
     app: str

@@ -24,7 +24,7 @@ class JobClient(Protocol):
         group: str = "",
         size_bytes: int = 4096,
     ) -> None:
-        """Submit an application; ``done`` gets Submitted, or the reason why it was refused."""
+        """Submit an application; ``done`` gets Submitted, or the reason why it was rejected."""
         ...
 
     def stop(self, app: str, done: Callable[[Any], object]) -> None:

@@ -1,6 +1,6 @@
 """Loads of Fuxi jobs: a client process of the job's user submits each job and waits for its end.
 
-Every job is accounted for: refused, finished, failed, or still running. An accepted job must be known to the FuxiMaster
+Every job is accounted for: rejected, finished, failed, or still running. An accepted job must be known to the FuxiMaster
 that is active at the end, whichever masters died in between.
 """
 
@@ -34,7 +34,7 @@ from feitian_sim.workloads.traces import Selection, TraceAccount, TraceReading, 
 _SUBMITTERS = 16
 #: Bytes of a submitted job description: its header, and each task.
 _HEAD_BYTES, _TASK_BYTES = 1024, 256
-#: Pause after a refusal, which comes at once. Without it, refusals would stop the clock in a closed load.
+#: Backoff after a rejection, which is immediate. Without it, rejections would stop the clock in a closed load.
 _BREATH_NS = SECOND
 
 
@@ -51,14 +51,14 @@ class Submissions:
         self.refused = 0
         self.finished = 0
         self.failed = 0
-        #: Jobs that the FuxiMaster has not answered, and jobs that it has accepted and whose end is not known yet; each
-        #: with the time since when.
+        #: Jobs that the FuxiMaster has not answered, and accepted jobs whose end is not known yet; each with its
+        #: submission time.
         self._asked: dict[str, int] = {}
         self._kept: dict[str, int] = {}
         self._sim.final_probes.append(self._tell)
 
     def submit(self, plan: JobPlan, group: str, ended: Ended, limit_ns: int | None = None) -> None:
-        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is refused.
+        """Submit a job to a quota group (empty: the user's); ``ended(ok)`` is called when it ends or is rejected.
 
         ``limit_ns``: the job is stopped if it has not ended this long after it was accepted.
         """
@@ -165,13 +165,13 @@ class FuxiJobs:
             plain_sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
         ]
         self._number = 0
-        # Plan each job once now, so that a job that cannot run here is refused before the simulation starts.
+        # Plan each job once now, so that a job that cannot run here is rejected before the simulation starts.
         for maker in self._makers:
             self._plan(maker(0, "check"))
         self._pace = Pace.of(context, self.name, self._begin, config)
 
     def _maker(self, choice: JobChoice, context: LoadContext) -> Callable[[int, str], JobDescription]:
-        """Makes the job of a number, with draws for that purpose."""
+        """A function that builds the job for a given number; its purpose argument selects the random stream."""
         job = choice.job
         if isinstance(job, PaperJob | SortJob):
             base = job.name or job.kind

@@ -1,7 +1,7 @@
-"""Load of requests to a service of Fuxi: open or closed, each for one key, repeated until the key's owner answers.
+"""Load of requests to a Fuxi service: open or closed, each for one key, retried until its owner answers.
 
-Client processes share the requests; each keeps a partition table and reads it again when it was wrong. A request needs
-no SimPy process: a choice of the key, a few callbacks, one fact at its end.
+Client processes share the requests; each caches a partition table and reloads it when it is stale. A request needs no
+SimPy process: a choice of the key, a few callbacks, one fact at its end.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ from feitian_sim.workloads.popularity_config import Popularity
 
 
 class FuxiServiceLoad(PacedLoad):
-    """Requests to the partitions of a service, which is started first; each is repeated until it is answered."""
+    """Requests to the partitions of a service, which is started first; each is retried until it is answered."""
 
     kind: Literal["fuxi-service"]
     service: ServiceDescription = Field(description="The service: roles, partitions, hot spots.")

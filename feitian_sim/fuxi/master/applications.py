@@ -1,9 +1,9 @@
 """The life cycle of applications at the FuxiMaster: submitted, started, registered, ended. A role of the core.
 
-An application is known by the name that its client gave it, so that submitting it twice has no further effect. Its
-master is a process like any other: unit 0 of the application, granted by the scheduler. When the master ends before the
-application does, another is started as the next attempt. Attempts only grow, also from one FuxiMaster to the next, so
-that a process that knows of a later one can refuse an earlier one.
+An application is identified by the name that its client gave it, so submission is idempotent. Its master is a process
+like any other: unit 0 of the application, granted by the scheduler. When the master ends before the application does,
+another is started as the next attempt. Attempt numbers are monotonic, also across FuxiMaster failovers, so that a process
+that knows of a later attempt can reject an earlier one.
 """
 
 from __future__ import annotations
@@ -34,9 +34,9 @@ from feitian_sim.fuxi.scheduler.scheduler import AccessDenied
 from feitian_sim.fuxi.trace_facts import MasterOrdered
 from feitian_sim.kuafu.address import TcpAddress
 
-#: Attempts of epoch e begin above (e - 1) times this, so that no FuxiMaster must know how far the last one had counted.
+#: Attempts of epoch e start above (e - 1) times this, so that no FuxiMaster needs its predecessor's counter.
 _ATTEMPTS = 1000
-#: An application master avoids at most one in so many machines. Source: own assumption; YARN allows a fifth.
+#: An application master avoids at most 1 in this many machines. Source: own assumption; YARN allows a fifth.
 _AVOIDED_PART = 5
 
 
@@ -54,7 +54,7 @@ class Applications:
     # Clients
 
     def submit(self, ticket: int, message: Submit, subject: str, now_ns: int) -> None:
-        """Submit an application: keep its description, then run it."""
+        """Submit an application: persist its description, then run it."""
         context = self._context
         present = context.apps.get(message.app)
         if present is not None and present.state == "keeping":
@@ -105,7 +105,7 @@ class Applications:
         return next((name for name, group in groups.items() if group.admits(message.user)), next(iter(groups)))
 
     def submitted(self, record: AppRecord, now_ns: int) -> None:
-        """The description is kept: answer the client, and ask for a master."""
+        """The description is durable: answer the client, and request a master."""
         context = self._context
         app = context.apps[record.app]
         for ticket in app.asked:
@@ -116,7 +116,7 @@ class Applications:
         self.want_master(app, now_ns)
 
     def not_submitted(self, record: AppRecord, why: str) -> None:
-        """The description cannot be kept: refuse the application."""
+        """The description cannot be persisted: reject the application."""
         app = self._context.apps.pop(record.app)
         for ticket in app.asked:
             self._context.do(Refuse(ticket, f"{record.app} cannot be kept: {why}"))
@@ -175,16 +175,16 @@ class Applications:
         app.machine, app.address, app.registered, app.ordered = -1, "", False, False
         app.since_ns = now_ns
         if self.settled:
-            # With the master before, its requests are void.
+            # The previous master's requests are void.
             app.requested = True
             demand = UnitDemand(0, 1, priority=context.config.application_master.priority, avoid=tuple(app.avoid))
             context.apply(context.scheduler.register(app.name, (demand,), now_ns), now_ns)
 
     def _has_master(self, app: AppState, attempt: int, machine: int, now_ns: int) -> None:
-        """This attempt on this machine is the application's master: withdraw the request for another.
+        """Record this attempt on this machine as the application's master, and withdraw the request for another.
 
-        An earlier attempt elsewhere is ended. It is left over when a FuxiMaster that was cut off has started this one.
-        It would keep the application's lock from all its successors.
+        An earlier attempt elsewhere is ended. It is left over when a partitioned FuxiMaster has started this one, and
+        would keep the application's lock from all its successors.
         """
         context = self._context
         if app.requested:
@@ -198,7 +198,7 @@ class Applications:
         context = self._context
         app.requested = False
         if app.state == "ending":
-            # The unit is freed with all others when the end is kept.
+            # The unit is freed with all others once the end is durable.
             return
         app.state = "starting"
         app.machine = machine.index
@@ -207,7 +207,7 @@ class Applications:
         self.order_master(app)
 
     def order_master(self, app: AppState) -> None:
-        """Order a Tubo to start the master; repeated until it is answered."""
+        """Send a Tubo the command to start the master; retried until it is answered."""
         context, record = self._context, app.record
         order = StartMaster(
             context.epoch,
@@ -223,7 +223,7 @@ class Applications:
         context.do(Send("start", address, order, app.machine, record.app))
 
     def order_answered(self, message: StartMaster, machine: int, heard: bool) -> None:
-        """The Tubo has taken the order, or has not answered."""
+        """Handle the Tubo's acknowledgement of the start command, or retry if there was none."""
         app = self._context.apps.get(message.app)
         if app is None or app.attempt != message.attempt or app.machine != machine or app.state == "ending":
             return
@@ -248,7 +248,7 @@ class Applications:
             app.state = "starting"
 
     def order_master_end(self, machine: MachineState, order: EndMaster) -> None:
-        """Order a Tubo to end a master that has a successor; repeated until it is answered."""
+        """Send a Tubo the command to end a master that has a successor; retried until it is answered."""
         if machine.standing == "up":
             self._context.do(Send("end-master", tubo_at(machine.name), order, machine.index, order.app))
 
@@ -271,7 +271,7 @@ class Applications:
         app.failures += 1
         if why == "launch-failed":
             app.avoid[place] = None
-            # The oldest is tried again, or a short trouble of all machines would stop the application for ever.
+            # Drop the oldest entry, or a brief fault on all machines would block the application forever.
             if len(app.avoid) > max(1, len(context.machines) // _AVOIDED_PART):
                 del app.avoid[next(iter(app.avoid))]
         if app.failures >= context.config.application_master.attempts:
@@ -290,7 +290,7 @@ class Applications:
         self.want_master(app, now_ns)
 
     def check_attempt(self, ticket: int, name: str, attempt: int) -> AppState | None:
-        """The application, if the attempt is not outdated; otherwise the request is refused."""
+        """The application, if the attempt is not outdated; otherwise the request is rejected."""
         context = self._context
         app = context.apps.get(name)
         if app is None or app.state in ("keeping", "ending"):
@@ -326,7 +326,7 @@ class Applications:
         context = self._context
         app = context.apps.get(message.app)
         if app is None:
-            # Its end was kept, and the answer was lost.
+            # Its end was persisted, and the answer was lost.
             context.do(Reply(ticket, Heard(context.epoch)))
         elif message.attempt < app.attempt:
             context.do(Refuse(ticket, f"{message.app} has had attempt {app.attempt}"))
@@ -334,7 +334,7 @@ class Applications:
             self.end(app, message.ok, message.why, ticket)
 
     def end(self, app: AppState, ok: bool, why: str, ticket: int = 0) -> None:
-        """End an application as soon as that is kept; the request ``ticket`` is answered then."""
+        """End an application once the end record is durable; the request ``ticket`` is answered then."""
         if ticket:
             app.asked.append(ticket)
         if app.state != "ending":
@@ -342,7 +342,7 @@ class Applications:
             self._context.do(Keep(EndRecord(app.record.number, app.name, ok, why)))
 
     def end_kept(self, record: EndRecord, now_ns: int) -> None:
-        """The end is kept: whatever the application has left is ended."""
+        """The end record is durable: stop the application's remaining processes."""
         context = self._context
         app = context.apps.pop(record.app)
         context.changed_apps[record.app] = None
@@ -363,12 +363,12 @@ class Applications:
                 self.order_end(machine, record.app)
 
     def order_end(self, machine: MachineState, app: str) -> None:
-        """Order a Tubo to end everything of an application; repeated until it is answered."""
+        """Send a Tubo the command to end all processes of an application; retried until it is answered."""
         context = self._context
         context.do(Send("end-app", tubo_at(machine.name), EndApp(context.epoch, app), machine.index, app))
 
     def end_answered(self, machine: MachineState, app: str, heard: bool) -> None:
-        """The Tubo has taken the order to end everything, or has not answered."""
+        """Handle the Tubo's acknowledgement of the end command, or retry if there was none."""
         if app in machine.ends:
             if heard:
                 del machine.ends[app]

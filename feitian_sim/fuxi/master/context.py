@@ -1,7 +1,7 @@
-"""State that the roles of the FuxiMaster share, of applications and machines; and how moves become messages.
+"""Application and machine state shared by the FuxiMaster's roles, and the conversion of moves to messages.
 
-The scheduler decides. Each of its moves is put into the outboxes of the two processes concerned: the machine's Tubo
-(what it may run) and the application master (what it has). The outboxes are emptied once an instant, by
+The scheduler decides. Each of its moves is put into the outboxes of the two processes concerned: the machine's Tubo (what
+it may run) and the application master (what it holds). The outboxes are flushed once per instant, by
 :meth:`MasterContext.messages`.
 """
 
@@ -24,9 +24,9 @@ from feitian_sim.kernel import Fact
 
 #: ``keeping``: its description is being written; ``waiting``: no master runs; ``ending``: its end is being written.
 State = Literal["keeping", "waiting", "starting", "running", "ending"]
-#: Why a machine is disabled that the operator drains.
+#: The reason recorded for a machine that is disabled because the operator drains it.
 DRAINED = "drained"
-#: ``unknown``: it has not reported to this FuxiMaster; ``lost``: whatever is there must end before it is used again.
+#: ``unknown``: it has not reported to this FuxiMaster; ``lost``: its processes must end before it is used again.
 Standing = Literal["unknown", "up", "lost"]
 
 
@@ -67,7 +67,7 @@ class AppState:
     def __init__(self, record: AppRecord, state: State, now_ns: int) -> None:
         self.record = record
         self.state = state
-        #: Requests that are answered when its description, or its end, is kept.
+        #: Requests that are answered once its description, or its end, is durable.
         self.asked: list[int] = []
         #: Requests that are answered when it ends.
         self.watching: dict[int, None] = {}
@@ -81,7 +81,7 @@ class AppState:
         self.registered = False
         #: Whether the scheduler has a request for its master.
         self.requested = False
-        #: Whether the Tubo has taken the order to start its master.
+        #: Whether the Tubo has acknowledged the command to start its master.
         self.ordered = False
         #: Since when it waits for a master.
         self.since_ns = now_ns
@@ -92,7 +92,7 @@ class AppState:
         #: Machines on which it says that it holds units, and which have not reported to this FuxiMaster yet.
         self.claims: dict[int, None] = {}
         self.grants = GrantBox()
-        #: Number of the last :class:`Demand` that was taken.
+        #: Sequence number of the last :class:`Demand` that was applied.
         self.heard = 0
 
     @property
@@ -117,7 +117,7 @@ class MachineState:
         #: Incarnation of its Tubo, and how often the machine has booted.
         self.incarnation = 0
         self.boot = 0
-        #: Number of the last :class:`News` that was taken.
+        #: Sequence number of the last :class:`News` that was applied.
         self.heard = 0
         self.health = 100
         #: Since when it is disabled, and why; -1 while it is not.
@@ -126,7 +126,7 @@ class MachineState:
         #: Applications that have marked it as bad, and when.
         self.marks: dict[str, int] = {}
         self.allow = AllowBox()
-        #: Applications of which everything here is to be ended, until the Tubo has taken the order.
+        #: Applications whose processes here are to be ended, until the Tubo acknowledges the command.
         self.ends: dict[str, None] = {}
         #: Applications whose units its Tubo has freed on its own. Its report to them may be lost with the machine.
         self.surprised: dict[str, None] = {}
@@ -150,7 +150,7 @@ class MasterContext:
     ) -> None:
         self.config = config
         self.scheduler = scheduler
-        #: Larger than in every term before. Tubos and application masters refuse messages with a lower one than they
+        #: Larger than in every earlier term. Tubos and application masters reject messages with an older epoch than they
         #: know.
         self.epoch = epoch
         self.machines = [
@@ -168,8 +168,8 @@ class MasterContext:
         self.is_checked = False
         #: Called for each machine that is granted to an application for its master.
         self.on_master_granted: Callable[[AppState, MachineState, int], object] = _nobody
-        #: For an observer, which empties them: applications whose unacknowledged grants may have changed, and machines
-        #: whose standing or received reports may have.
+        #: For an observer, which clears them: applications whose unacknowledged grants may have changed, and machines
+        #: whose status or received reports may have.
         self.changed_apps: dict[str, None] = {}
         self.changed_machines: dict[int, None] = {}
         self._effects: list[Effect] = []
@@ -245,7 +245,7 @@ class MasterContext:
     # Holdings from the time of another FuxiMaster
 
     def claimed(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """An application says that it holds units on a machine. If it does not, it gets a message that they are lost."""
+        """An application claims to hold units on a machine. If it does not, notify it that they are lost."""
         if machine.standing == "unknown":
             app.claims[machine.index] = None
             return
@@ -255,9 +255,9 @@ class MasterContext:
             self.tell_lost(app, machine, now_ns)
 
     def tell_lost(self, app: AppState, machine: MachineState, now_ns: int) -> None:
-        """Tell an application that its units on a machine are lost.
+        """Notify an application that its units on a machine are lost.
 
-        It never learns of grants there that were not sent yet. It still waits for them, so they are wanted again.
+        It never learns of grants there that were not sent yet. It still waits for them, so they are requested again.
         """
         for number, count in app.grants.lost(machine.name).items():
             unit = app.units[number]
@@ -319,4 +319,4 @@ class MasterContext:
 
 
 def _nobody(_: AppState, __: MachineState, ___: int) -> None:
-    """Placeholder until the role that handles it is made."""
+    """No-op callback, until the role that handles it is created."""

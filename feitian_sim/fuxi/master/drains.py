@@ -1,12 +1,12 @@
 """Drains: machines that the operator takes out of service, until no work is left there. A role of the core.
 
 A drained machine is disabled (:mod:`.machine_blacklist`) until the operator returns it. So it gets no new work, services
-move their partitions away, and jobs start no more instances there. Masters of applications are replaced at once by new
-ones elsewhere. After the time ``drain`` the units that jobs still have there are taken back: their instances run again
-elsewhere, which is no failure. A service keeps its units until its partitions have moved.
+move their partitions away, and jobs start no more instances there. Application masters are replaced at once by new ones
+elsewhere. After the timeout ``drain`` the units that jobs still hold there are revoked: their instances run again
+elsewhere, which is not a failure. A service keeps its units until its partitions have moved.
 
-What ended instances have written to the machine's disks stays there. If the machine is switched off while their job
-still needs it, the JobMaster has them run again, as after a loss.
+The output of finished instances stays on the machine's disks. If the machine is switched off while their job still needs
+it, the JobMaster reruns them, as after a loss.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from feitian_sim.fuxi.master.context import MachineState, MasterContext
 from feitian_sim.fuxi.master.effects import Reply
 from feitian_sim.fuxi.messages import AwaitDrain, DrainStatus
 
-#: Most applications that an answer names.
+#: Maximum number of applications named in a reply.
 _NAMED = 3
 
 
@@ -32,7 +32,7 @@ class Drains:
         self.next_over_ns: int | None = None
 
     def sync(self, now_ns: int) -> None:
-        """The disabled machines have changed: begin and end drains."""
+        """The disabled machines have changed: start and end drains."""
         before, self._open = self._open, {}
         for machine in self._context.machines:
             if machine.drained:
@@ -42,14 +42,14 @@ class Drains:
         self.look(now_ns)
 
     def look(self, now_ns: int) -> None:
-        """Go on with all drains."""
+        """Advance all drains."""
         for index in list(self._open):
             self.look_at(self._context.machines[index], now_ns)
         times = [self._over_ns(self._context.machines[index]) for index in self._open]
         self.next_over_ns = min([over_ns for over_ns in times if over_ns > now_ns], default=None)
 
     def look_at(self, machine: MachineState, now_ns: int) -> None:
-        """Go on with the drain of a machine, if there is one: its work has changed, or time has passed."""
+        """Advance the drain of a machine, if there is one, after its work has changed or time has passed."""
         if machine.index not in self._open or not self._applications.settled:
             return
         context = self._context
@@ -79,7 +79,7 @@ class Drains:
             self.answer_now(ticket, message)
 
     def answer_now(self, ticket: int, message: AwaitDrain) -> None:
-        """Answer what a drain waits for: its operator cannot wait any longer."""
+        """Reply with the drain's current status, because the operator's call is about to time out."""
         index = self._context.index.get(message.machine, -1)
         tickets = self._open.get(index, [])
         if ticket in tickets:
@@ -94,7 +94,7 @@ class Drains:
             self._context.do(Reply(ticket, DrainStatus(waits_for, is_drained)))
 
     def _waits_for(self, machine: MachineState) -> str:
-        """Work that the machine still holds, in words; empty when it holds none."""
+        """A description of the work that the machine still holds; empty when it holds none."""
         context = self._context
         if machine.standing == "unknown":
             return "its Tubo has not reported"

@@ -1,4 +1,4 @@
-"""Effects: what the FuxiMaster's core returns, and its driver (:mod:`.leader_term`) carries out."""
+"""Effects: what the FuxiMaster's core returns, and its driver (:mod:`.leader_term`) executes."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any, Literal
 from feitian_sim.fuxi.master.hard_records import HardRecord
 from feitian_sim.kernel import Fact, record
 
-#: The kind of a message, by which its answer is recognised: allowances and orders to a Tubo, grants to an application.
+#: The kind of a message, by which its answer is recognised: allowances and commands to a Tubo, grants to an application.
 Stream = Literal["allow", "start", "end-master", "end-app", "grant"]
 
 
@@ -21,7 +21,7 @@ class Reply:
 
 @record
 class Refuse:
-    """Refuse the request with this ticket, and say why."""
+    """Reject the request with this ticket, with a reason."""
 
     ticket: int
     why: str

@@ -48,7 +48,7 @@ HardRecord = AppRecord | EndRecord | DisabledRecord
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """The hard state that a new FuxiMaster reads: applications that go on, outcomes of the others, disabled machines.
+    """The hard state that a new FuxiMaster reads: open applications, outcomes of ended ones, disabled machines.
 
     ``numbers``: submissions so far.
     """

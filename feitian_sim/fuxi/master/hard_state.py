@@ -1,10 +1,9 @@
 """The FuxiMaster's hard state in Nuwa: one file for each application, and its recovery by a new FuxiMaster.
 
-``/fuxi/epoch`` holds the number of terms so far. The elected FuxiMaster raises it under the version that it read, so
-that of two that both believe to be elected only one can, and a larger epoch is always the newer one. Later records are
-written in the session that won the election; in a session that is over nothing can be written. A description is a
-Python object of the application's kind: its file has the right size, and the object stands for the bytes
-(:class:`DescriptionStore`).
+``/fuxi/epoch`` holds the number of terms so far. The elected FuxiMaster increments it by compare-and-set, so if two both
+believe they are the leader only one succeeds, and a larger epoch is always the newer one. Later records are written in
+the session that won the election; an expired session cannot write. A description is a Python object of the application's
+kind: its file has the right size, and the object represents the bytes (:class:`DescriptionStore`).
 """
 
 from __future__ import annotations
@@ -26,12 +25,12 @@ EPOCH = "/fuxi/epoch"
 APPS = "/fuxi/apps/"
 ENDED = "/fuxi/ended/"
 DISABLED = "/fuxi/disabled"
-#: Files that a new FuxiMaster asks for at a time. Source: own assumption.
+#: Files that a new FuxiMaster reads concurrently. Source: own assumption.
 _AT_ONCE = 64
 
 
 class DescriptionStore:
-    """Descriptions of applications, for which their files stand. They never change."""
+    """The immutable application descriptions that the files in Nuwa represent."""
 
     def __init__(self) -> None:
         self._descriptions: dict[str, Any] = {}
@@ -112,7 +111,7 @@ class StateRecovery:
         self._shelf = shelf
         self._done = done
         self._failed = failed
-        #: That of the new term.
+        #: The epoch of the new term.
         self.epoch = 0
         self._names: list[str] = []
         self._asked = 0
@@ -125,7 +124,7 @@ class StateRecovery:
         self._epoch_file.read(self._then(self._raise_epoch))
 
     def _then(self, step: Callable[[Any], object]) -> Callable[[Answer], None]:
-        """Go on with the value of an answer, or fail."""
+        """A callback that passes a successful answer's value to ``step``, and otherwise fails the recovery."""
 
         def answered(answer: Answer) -> None:
             if answer.ok:

@@ -1,8 +1,8 @@
 """The term of the elected FuxiMaster, until it dies or is deposed; drives the core (:mod:`.master`).
 
-It carries out what the core decides. A request waits for one of a few threads and takes processor time, unless its caller
-has given up by then. Messages that the core wants to send at one instant are gathered and sent at its end, so that a
-machine or an application gets one message for all of them. Hard state is written before a request is answered.
+It executes the core's decisions. A request waits for one of a few threads and takes CPU time, unless its caller has timed
+out by then. Messages that the core wants to send at one instant are batched and sent at its end, so that a machine or an
+application gets one message for all of them. Hard state is written before a request is answered.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class LeaderTerm:
         self._on_change = on_change
         #: Reports of freed resources, by machine and number, that have arrived and not been decided on.
         self.waiting_news: Counter[tuple[str, int]] = Counter()
-        # It ends before its process does when another is elected.
+        # The term ends before its process does when another FuxiMaster is elected.
         self._owner = sim.owner(f"fuxi.reign@{process.machine.name}#{core.context.epoch}")
         self._owner.whole = process.owner
         self._end_with = self._owner.kill
@@ -95,7 +95,7 @@ class LeaderTerm:
             self._owner.call_later(every_ns - self._sim.now % every_ns, self._reclaim)
 
     def end(self) -> None:
-        """Another FuxiMaster may have been elected: end everything that is under way."""
+        """Another FuxiMaster may have been elected: abort everything in flight."""
         self.sample()
         self._process.forget_death(self._end_with)
         self._owner.kill()
@@ -194,7 +194,7 @@ class LeaderTerm:
     # Effects
 
     def run(self, effects: list[Effect]) -> None:
-        """Make the core's effects happen, in order."""
+        """Execute the core's effects, in order."""
         for effect in effects:
             match effect:
                 case Reply() | Refuse():
@@ -288,7 +288,7 @@ class LeaderTerm:
         self.run(self.core.reclaim(self._sim.now))
 
     def elide(self, index: int, elided: bool) -> None:
-        """A machine is heard without events from now on, or again only with them."""
+        """Start or stop eliding a machine's heartbeats; elided heartbeats count as received without events."""
         self.core.elide(index, elided)
         if not elided:
             self._arm_wake()

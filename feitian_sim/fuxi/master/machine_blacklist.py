@@ -24,12 +24,12 @@ class Disabling:
         self._config = context.config.disable
         # Whether a new blacklist is being written; nothing else is decided meanwhile.
         self._writing = False
-        # Machines that the operator drains, each with the time of the order, and orders that are not written down yet.
+        # Machines that the operator drains, each with the time of the command, and commands that are not durable yet.
         self._drained: dict[int, int] = {}
         self._ordered: dict[int, MachinesChanged] = {}
 
     def change(self, ticket: int, message: ChangeMachines, now_ns: int) -> None:
-        """The operator drains machines or returns them; the answer follows when that is written down."""
+        """The operator drains machines or returns them; the answer follows once that is durable."""
         refused = []
         for name in message.machines:
             index = self._context.index.get(name)
@@ -66,7 +66,7 @@ class Disabling:
         context.emit(DisabledCounted(context.epoch, names, int(self._config.share * len(context.machines))))
 
     def look(self, now_ns: int) -> None:
-        """Review the blacklist; a change takes effect when it is kept."""
+        """Review the blacklist; a change takes effect once it is durable."""
         if self._writing:
             return
         wanted = self._wanted(now_ns)
@@ -113,7 +113,7 @@ class Disabling:
         return now_ns - machine.disabled_ns < self._config.back_after
 
     def kept(self, record: DisabledRecord, now_ns: int) -> None:
-        """The new blacklist is kept: it takes effect."""
+        """The new blacklist is durable: apply it."""
         self._writing = False
         context = self._context
         wanted = {context.index[name]: (since_ns, why) for name, since_ns, why in record.machines}

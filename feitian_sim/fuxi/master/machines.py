@@ -1,8 +1,8 @@
 """The machines as the FuxiMaster knows them: registered, lost, back, and what their Tubos report. A role of the core.
 
-A Tubo's Hello lists what there is on its machine. The scheduler's counts are made to agree with it, together with what
-has been sent to the Tubo and not been taken yet. A machine that was lost is used again when nothing is left on it,
-since what ran there was given up.
+A Tubo's Hello lists the full state of its machine. The scheduler's counts are reconciled with it, including allowances
+that were sent to the Tubo but not yet applied. A machine that was lost is used again once it is empty, since its
+processes were declared lost.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class Machines:
         self._applications = applications
         self._detector = detector
         self._heard_ns: dict[int, int] = {}
-        #: Machines whose Tubo has not said Hello to this FuxiMaster, and which were not given up.
+        #: Machines whose Tubo has not sent Hello to this FuxiMaster, and which were not declared lost.
         self.unheard: dict[int, None] = {machine.index: None for machine in context.machines}
 
     def adopt_all(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> None:
@@ -40,14 +40,14 @@ class Machines:
         self.unheard.clear()
 
     def hear(self, index: int, at_ns: int) -> None:
-        """Note a sign of life of a machine."""
+        """Record a heartbeat or other message from a machine."""
         self._heard_ns[index] = at_ns
         self._detector.heard(index, at_ns)
 
     # Hello
 
     def hello(self, ticket: int, message: Hello, now_ns: int) -> None:
-        """A Tubo registers its machine, with everything that is there."""
+        """A Tubo registers its machine with its full state."""
         context = self._context
         machine = context.machines[context.index[message.machine]]
         if message.incarnation < machine.incarnation or self._is_stale(machine, message):
@@ -63,7 +63,7 @@ class Machines:
         if rebooted:
             self.lose(machine, now_ns)
         if machine.standing == "lost" and (message.running or message.masters):
-            # What runs there was given up and is not counted: it must end first.
+            # Its processes were declared lost and are not counted: they must end first.
             context.do(Reply(ticket, Welcome(context.epoch, (), machine.allow.settled)))
             return
         context.do(Reply(ticket, Welcome(context.epoch, self._known(message), machine.allow.settled)))
@@ -74,7 +74,7 @@ class Machines:
         context.emit(TuboHeard(machine.name, context.epoch))
         self._masters_of(machine, message, now_ns)
         if machine.allow.under_way is not None:
-            # The Tubo refused it before this Hello, or it is still on its way. Taking it twice has no effect.
+            # The Tubo rejected it before this Hello, or it is still in flight. Applying it is idempotent.
             context.do(Send("allow", tubo_at(machine.name), machine.allow.under_way, machine.index))
         context.tell_machine(machine.index)
 
@@ -116,7 +116,7 @@ class Machines:
             app.units[one.unit] = UnitState(one.vector, 0)
 
     def _agree(self, machine: MachineState, message: Hello, now_ns: int) -> None:
-        """Correct the scheduler's counts to what a Tubo reports, and what is on its way there."""
+        """Reconcile the scheduler's counts with a Tubo's report and the allowances in flight to it."""
         context = self._context
         if message.epoch == context.epoch:
             machine.allow.heard_up_to(message.heard)

@@ -1,12 +1,12 @@
 """The FuxiMaster's core: every decision about applications, machines and resources, without clock, disk or network.
 
-Requests, answers to its own messages, and the present time come in; effects come out
+Requests, answers to its own messages, and the current time come in; effects come out
 (:mod:`feitian_sim.fuxi.master.effects`). The scheduler decides which application gets what. The roles here are
 applications, their resource requests, machines and the blacklist.
 
-A new FuxiMaster starts with the hard state and grants nothing. It rebuilds its state from the Tubos that say Hello and
-the application masters that register, while workers run on. When it has heard from all of them, or its time for that is
-over, it starts the application masters that are missing, and grants again.
+After a failover, the new FuxiMaster starts with the hard state and grants nothing. It rebuilds its state from the Tubos
+that send Hello and the application masters that register, while workers keep running. When all have reported, or the
+rebuild times out, it starts the missing application masters and grants again.
 """
 
 from __future__ import annotations
@@ -71,7 +71,7 @@ class Master:
         self._rebuilt_by_ns = now_ns + config.rebuild
         #: Whether its state is rebuilt as far as it will be: only then does it grant.
         self.settled = False
-        #: Tubos that had said Hello by then.
+        #: Number of Tubos that had sent Hello by then.
         self.heard_at_settling = 0
         scheduler.hold(True)
         self.context.outcomes = {app: (ok, why) for app, ok, why in recovered.ended}
@@ -82,7 +82,7 @@ class Master:
     # Inputs
 
     def adopt(self, incarnations: dict[int, tuple[int, int]], now_ns: int) -> list[Effect]:
-        """Count all machines as registered, as at the beginning of a simulation."""
+        """Count all machines as registered, as at the start of a simulation."""
         self.machines.adopt_all(incarnations, now_ns)
         self._settle(now_ns)
         return self.context.take()
@@ -98,7 +98,7 @@ class Master:
             case Beat():
                 self.machines.beat(ticket, message, now_ns)
             case Register() if not message.epoch and message.attempt > 1 and not self.settled and self.machines.unheard:
-                # It learns of the workers of earlier attempts from this answer alone, and asks again.
+                # Only this answer lists the workers of earlier attempts, so it must be complete. The caller retries.
                 self.context.do(Refuse(ticket, "not all machines have reported yet"))
             case Register():
                 self.requests.register(ticket, message, now_ns)
@@ -130,7 +130,7 @@ class Master:
         return self.context.take()
 
     def answer_now(self, ticket: int, message: AskStatus | AwaitDrain) -> list[Effect]:
-        """Answer a request that waits for the end of an application or a drain: its client cannot wait any longer."""
+        """Answer a request that waits for the end of an application or a drain: its call is about to time out."""
         if isinstance(message, AwaitDrain):
             self.drains.answer_now(ticket, message)
         else:
@@ -165,7 +165,7 @@ class Master:
         match sent.stream:
             case "allow":
                 if reply is not None:
-                    # A Tubo that will say Hello has taken nothing.
+                    # A Tubo that must resync with Hello has applied nothing.
                     if not reply.resync and machine.allow.heard(sent.message):
                         self.context.tell_machine(sent.machine)
                 elif machine.allow.under_way is sent.message and machine.standing == "up":
@@ -190,12 +190,12 @@ class Master:
                 self.context.do(Send("grant", app.address, sent.message, app=sent.app))
         elif not reply.resync and app.grants.heard(granted):
             self.context.tell_app(sent.app)
-        # Otherwise the application master registers anew, and says which grants it has received.
+        # Otherwise the application master re-registers, and reports which grants it has received.
 
     # Timers
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """Look for silent machines, and end the rebuilding when its time is over."""
+        """Check for silent machines, and end the rebuild when it times out."""
         self.machines.look(now_ns)
         self.drains.look(now_ns)
         if not self.settled:
@@ -228,7 +228,7 @@ class Master:
         return self.context.scheduler.reclaims
 
     def reclaim(self, now_ns: int) -> list[Effect]:
-        """The periodic work of fairness: applications above their fair share are asked to give units back."""
+        """The periodic fairness check: request units back from applications above their fair share."""
         if self.settled:
             self.context.apply(self.context.scheduler.reclaim(now_ns), now_ns)
         return self.context.take()

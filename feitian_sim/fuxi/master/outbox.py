@@ -20,10 +20,10 @@ class AllowBox:
         self.reset()
 
     def reset(self) -> None:
-        """Drop what was to be sent, and what was sent and not answered.
+        """Drop unsent changes and the unanswered message.
 
-        Numbers continue after the last one that was used. A message of before may still be on its way. If its number
-        were used again, the message that arrives second would count as taken and be lost.
+        Sequence numbers continue after the last one used, because an earlier message may still be in flight. If its
+        number were reused, the message that arrives second would be discarded as a duplicate.
         """
         self._more: dict[tuple[str, int], tuple[Vector, int]] = {}
         self._less: dict[tuple[str, int], tuple[Vector, int]] = {}
@@ -52,7 +52,7 @@ class AllowBox:
 
     @property
     def settled(self) -> int:
-        """The last number that was taken or is void: no message up to it may be taken any more."""
+        """The last sequence number that was applied or is void: no message up to it may be applied any more."""
         return self._seq if self.under_way is None else self._seq - 1
 
     def heard(self, message: Allow) -> bool:
@@ -63,12 +63,12 @@ class AllowBox:
         return True
 
     def heard_up_to(self, seq: int) -> None:
-        """The Tubo reports that it has taken everything up to this number."""
+        """The Tubo reports that it has applied everything up to this sequence number."""
         if self.under_way is not None and self.under_way.seq <= seq:
             self.under_way = None
 
     def coming(self) -> dict[tuple[str, int], tuple[int, int]]:
-        """The changes that the Tubo has not taken yet: how many more and how many less of each unit."""
+        """The changes that the Tubo has not applied yet: increases and decreases for each unit."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
         told = self.under_way.changes if self.under_way is not None else ()
         changes = [((one.app, one.unit), one.delta) for one in told]
@@ -89,7 +89,7 @@ class GrantBox:
         self.reset()
 
     def reset(self) -> None:
-        """Drop what was to be sent: the receiver learns all in another way. Numbers continue, as those of allowances."""
+        """Drop unsent changes: the receiver gets the full state instead. Sequence numbers continue."""
         self._more: dict[tuple[int, str], int] = {}
         self._less: dict[tuple[int, str], int] = {}
         self._asked: dict[tuple[int, str], int] = {}

@@ -1,8 +1,8 @@
 """Resource requests of application masters: registered as a whole, then changed by deltas. A role of the core.
 
 Each unit has a balance: wanted less granted, which may be negative. The application's resource client keeps the same
-balance. While it is positive, the scheduler has something to grant. When an application master registers anew, grants
-that it has not received yet are subtracted from what it says that it wants.
+balance. While it is positive, the scheduler has something to grant. When an application master re-registers, grants that
+it has not received yet are subtracted from its reported demand.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class ResourceRequests:
             app.heard = message.seq
             app.grants.heard_up_to(message.heard)
         elif message.epoch == 0:
-            # A master that has just begun gets everything with the answer.
+            # A master that has just started gets the full state with the answer.
             app.grants.reset()
         context.changed_apps[app.name] = None
         self._applications.note_registration(app, message, now_ns)
@@ -63,8 +63,8 @@ class ResourceRequests:
         if not again:
             self._look_at_claims(app, message, now_ns)
         if app.grants.under_way is not None:
-            # The application master asked to register because of this message, or it is still on its way. Twice has no
-            # effect.
+            # The application master re-registered because of this message, or it is still in flight. Resending is
+            # idempotent.
             context.do(Send("grant", app.address, app.grants.under_way, app=app.name))
         context.tell_app(app.name)
 

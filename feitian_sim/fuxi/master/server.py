@@ -1,7 +1,7 @@
-"""A FuxiMaster: a candidate on its machine, and when it is elected the one that serves.
+"""A FuxiMaster process: a candidate in the leader election, which serves once elected.
 
-The elected FuxiMaster raises the epoch in Nuwa, reads the hard state, and begins its term (:mod:`.leader_term`) by
-rebuilding the soft state of the one before. The others wait, with nothing in memory but their session.
+The elected FuxiMaster raises the epoch in Nuwa, reads the hard state, and starts its term (:mod:`.leader_term`) by
+rebuilding its predecessor's soft state. The standbys wait, with nothing in memory but their session.
 """
 
 from __future__ import annotations
@@ -48,9 +48,9 @@ REQUESTS: dict[type, Need] = {
 
 @dataclass(frozen=True, slots=True)
 class FuxiMasterParts:
-    """The parts that the FuxiMasters of a cell share.
+    """The context that the FuxiMasters of a cell share.
 
-    ``core_of(recovered, epoch, now)`` makes a deciding core; ``on_turn()`` is called when a term has begun or ended,
+    ``core_of(recovered, epoch, now)`` creates a decision core; ``on_turn()`` is called when a term has started or ended,
     ``on_change()`` after each change of a term's state.
     """
 
@@ -65,7 +65,7 @@ class FuxiMasterParts:
 
 
 class FuxiMasterServer(ElectedServer[LeaderTerm]):
-    """A FuxiMaster process through all its restarts; ``term`` is there while it serves."""
+    """A FuxiMaster process across all its restarts; ``term`` is set while it serves."""
 
     def __init__(self, sim: Simulation, machine: Machine, number: int, parts: FuxiMasterParts) -> None:
         name = f"{MASTER_ROLE}-{number}"
@@ -122,7 +122,7 @@ class FuxiMasterServer(ElectedServer[LeaderTerm]):
         self._recovery = None
 
     def ended(self, term: LeaderTerm) -> None:
-        """End what the term had under way."""
+        """Abort the term's in-flight work."""
         term.end()
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self._parts.on_turn()

@@ -1,4 +1,4 @@
-"""The active FuxiMaster, as the simulation itself sees it, and the heartbeats that it hears without events."""
+"""The active FuxiMaster as the simulation sees it, and the elided heartbeats that it receives."""
 
 from __future__ import annotations
 

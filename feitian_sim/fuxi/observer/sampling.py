@@ -1,7 +1,7 @@
-"""Samples of a cell: how full it is by three counts, its quota groups, and the FuxiMaster's decisions.
+"""Samples of a cell: its utilisation by three counts, its quota groups, and the FuxiMaster's decisions.
 
 The counts are those of the Fuxi paper (VLDB 2014, fig. 10): what the FuxiMaster has granted, what application masters
-know that they hold, and what Tubos have as processes. They differ by what is on its way. Without a FuxiMaster the grants
+know that they hold, and what Tubos run as processes. They differ by messages in flight. Without a FuxiMaster the grants
 are those that the Tubos still have: the next FuxiMaster rebuilds its state from them.
 
 The counts are updated and integrated over time at each change, from the machines and applications that have changed. So
@@ -65,7 +65,7 @@ class Sampling:
         self._hosts = hosts
         self._capacities = capacities
         self._names = names
-        # Without the resources of which there is always plenty.
+        # Excludes the ``gpu-other-than`` resources, which are never scarce.
         self._places = [place for place, name in enumerate(names) if not name.startswith(other_than(""))]
         self._positions = {host.machine.name: position for position, host in enumerate(hosts)}
         self._capacity = _Sum(len(names))

@@ -20,7 +20,7 @@ from feitian_sim.fuxi.scheduler.quota import Group, add
 #: A unit in a wait queue: its negated priority, its party's key, its turn, a serial number, and itself.
 Entry: TypeAlias = "tuple[int, float, tuple[int, int, int, int], int, Unit]"
 
-#: ``fairness``: asked back between two instances; the application keeps it until then.
+#: ``fairness``: to be returned between two instances; the application keeps it until then.
 Why = Literal["granted", "preempted", "quota", "fairness", "drained", "machine-gone"]
 
 
@@ -121,9 +121,9 @@ class Unit:
         self.patient_ns = 0
         #: Machine -> how many the application may use there.
         self.held: dict[int, int] = {}
-        #: Machine -> how many of ``held`` the application was asked to give back between two instances.
+        #: Machine -> how many of ``held`` the application was requested to return between two instances.
         self.asked: dict[int, int] = {}
-        #: Machine -> how many were ordered to end there and have not ended yet. They count as used.
+        #: Machine -> how many were revoked there and have not ended yet. They count as used.
         self.returning: dict[int, int] = {}
         #: Machine -> how many are reserved for it there, until preempted units have ended. Together at most ``wanted``.
         self.claimed: dict[int, int] = {}
@@ -147,16 +147,16 @@ class Unit:
         self.preferred_mask = 0
 
     def waits_since(self, now_ns: int) -> None:
-        """The unit begins to wait."""
+        """The unit starts waiting."""
         self.since_ns = now_ns
         self.turn = (now_ns, self.app.submitted_ns, self.app.order, self.number)
 
 
 class Machine:
-    """A machine: its capacity, what of it is free, and the units that it runs or that are returning.
+    """A machine: its capacity, its free resources, and the units that it runs or that are returning.
 
     Invariant: ``free = capacity - everything on it``, returning units included. Reservations are subtracted only in
-    :meth:`open_free`. The cards of GPUs are counted one by one, too.
+    :meth:`open_free`. GPUs are also tracked individually.
     """
 
     __slots__ = (
@@ -174,7 +174,7 @@ class Machine:
         self.claims: dict[Unit, int] = {}
         #: Whether it is in the cluster. A machine that is not runs nothing.
         self.up = False
-        #: Whether nothing new is granted on it; what runs there runs on.
+        #: Whether nothing new is granted on it; existing processes keep running.
         self.closed = False
         #: Whether ``free`` may be negative: more ran on it than it has room for when it was recovered or its capacity
         #: changed.
@@ -183,11 +183,11 @@ class Machine:
         self.cards = GpuCards() if gpu >= 0 else None
 
     def open_free(self) -> Vector:
-        """The grantable resources: what is free and not reserved; of GPUs, the most that one process can get."""
+        """The grantable resources: free and not reserved; for GPUs, the maximum that one process can get."""
         return self.free_after({}) if self.claims or self.cards is not None else tuple(self.free)
 
     def free_after(self, ending: Mapping[Unit, int]) -> Vector:
-        """The grantable resources when so many processes of these units have ended."""
+        """The grantable resources after the processes counted in ``ending`` have ended."""
         kept = list(self.free)
         for unit, count in ending.items():
             for dimension, amount in unit.shape.needs:
@@ -197,7 +197,7 @@ class Machine:
                 kept[dimension] -= amount * count
         if self.cards is not None:
             cards = self.cards_without(ending) if self.claims or ending else self.cards
-            # The sum is less where processes that were found running share a card in this count.
+            # The sum is smaller where adopted processes share a GPU in this accounting.
             kept[self._gpu] = min(kept[self._gpu], cards.available)
         return tuple(kept)
 
@@ -209,21 +209,21 @@ class Machine:
         return short
 
     def fit(self, shape: Shape, free: Sequence[int], *, claimed: bool = False) -> int:
-        """The number of units of a shape that fit into ``free``, and on the cards that are free.
+        """The number of units of a shape that fit into ``free``, and on the free GPUs.
 
-        ``claimed``: for a unit with a reservation here; others get no cards that are reserved.
+        ``claimed``: for a unit with a reservation here; others get no reserved GPUs.
         """
         count = shape.fit(free)
         if not count or self.cards is None or not shape.vector[self._gpu]:
             return count
-        # In ``free`` the number of GPUs is for one more process; their sum and the cards say for how many.
+        # The GPU amount in ``free`` is for one more process; the total and the individual GPUs limit the count.
         count = min(free[place] // amount if place != self._gpu else self.free[place] // amount
                     for place, amount in shape.needs)  # fmt: skip
         cards = self.cards if claimed or not self.claims else self.cards_without({})
         return min(count, cards.fit(shape.vector[self._gpu]))
 
     def resize_cards(self) -> None:
-        """Its capacity has changed, perhaps with it the number of its cards."""
+        """Adjust the number of GPUs after a change of capacity."""
         if self.cards is not None and len(self.cards.free) != self.capacity[self._gpu] // CARD:
             self.cards.resize(self.capacity[self._gpu] // CARD)
 
@@ -232,20 +232,20 @@ class Machine:
         return unit.shape.vector[self._gpu] if self._gpu >= 0 else 0
 
     def cards_without(self, ending: Mapping[Unit, int]) -> GpuCards:
-        """The cards when these processes have ended and what is reserved has begun."""
+        """The state of the GPUs after these processes have ended and the reserved ones have started."""
         assert self.cards is not None, "only machines of a cell with GPUs have cards"
         going = {unit: count for unit, count in ending.items() if count and self.gpu_of(unit)}
         coming = {unit: (self.gpu_of(unit), count) for unit, count in self.claims.items() if self.gpu_of(unit)}
         return self.cards.foreseen(going, coming)
 
     def ending(self) -> dict[Unit, int]:
-        """The processes here that are returning or were asked back."""
+        """The processes here that are returning or being reclaimed."""
         here = self.index
         found = {unit: unit.returning.get(here, 0) + unit.asked.get(here, 0) for unit in self.units}
         return {unit: count for unit, count in found.items() if count}
 
     def coming(self) -> Vector:
-        """The resources that are free and not reserved when all that is returning or was asked back has ended."""
+        """The free, unreserved resources after all returning and reclaimed processes have ended."""
         return self.free_after(self.ending())
 
 
@@ -289,7 +289,7 @@ class Accounting:
     """All machines, their free resources, and the totals. Each change is recorded in all counters at once."""
 
     def __init__(self, racks: Sequence[int], dimensions: int, gpu: int = -1) -> None:
-        #: Units of which something was asked back and not given yet.
+        #: Units with an outstanding reclaim request.
         self.asked: dict[Unit, None] = {}
         self.machines = [Machine(index, rack, dimensions, gpu) for index, rack in enumerate(racks)]
         self.index = FreeIndex(len(racks), dimensions)
@@ -313,14 +313,14 @@ class Accounting:
         group.holding[unit.priority] = group.holding.get(unit.priority, 0) + count
 
     def tell(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Mark ``count`` of a unit as returning: they were ordered to end, and count as used until they have."""
+        """Mark ``count`` of a unit as returning: they were revoked, and count as used until they have ended."""
         added(unit.held, machine.index, -count)
         added(unit.returning, machine.index, count)
         self._gives_back(unit, count)
         unit.group.holding[unit.priority] -= count
 
     def ask(self, unit: Unit, machine: Machine, count: int) -> None:
-        """Note that an application was asked to give back ``count`` more (or fewer) of what it holds on a machine."""
+        """Record a request to an application to return ``count`` more (or fewer) of its units on a machine."""
         added(unit.asked, machine.index, count)
         self._gives_back(unit, count)
         if unit.asked:
@@ -329,9 +329,9 @@ class Accounting:
             self.asked.pop(unit, None)
 
     def forgo(self, unit: Unit) -> list[tuple[Machine, int]]:
-        """Expect no more that a unit is given back; returns where it was, and how many.
+        """Cancel a unit's outstanding reclaim requests; returns their machines and counts.
 
-        Reservations that rely on it are cancelled, the last ones first.
+        Reservations that rely on them are cancelled, the last ones first.
         """
         expected = [(self.machines[index], count) for index, count in unit.asked.items()]
         for machine, count in expected:

@@ -16,7 +16,7 @@ from feitian_sim.kernel.portable_math import plain_sum
 
 
 class ScheduleConfig(StrictModel):
-    """The FuxiMaster's scheduling: how it shares out the machines."""
+    """The FuxiMaster's scheduling: how it allocates the machines."""
 
     groups: tuple[QuotaGroupConfig, ...] = Field(
         default=(),

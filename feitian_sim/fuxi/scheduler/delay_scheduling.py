@@ -1,10 +1,9 @@
-"""Delay scheduling: a unit waits a little for machines that it prefers before it takes others (Zaharia et al., EuroSys
-2010).
+"""Delay scheduling: a unit briefly waits for its preferred machines (Zaharia et al., EuroSys 2010).
 
 A unit that prefers machines at first accepts only these. Once it has waited for ``machine_wait``, it accepts their racks
-as well, and after ``rack_wait`` more every machine. When it is granted a machine that it prefers, it begins to wait anew.
-Meanwhile other units get what it does not accept, also if they come after it. A unit without preferred machines does not
-wait. A job gives a worker back when all data of the instances that wait is elsewhere.
+as well, and after ``rack_wait`` more every machine. When it is granted a preferred machine, its wait restarts. Meanwhile
+other units get the machines that it does not accept, even if they are behind it in the queue. A unit without preferred
+machines does not wait. A job releases a worker when the data of all waiting instances is elsewhere.
 
 The machines that a unit does not accept yet are part of those that it avoids (:attr:`.allocations.Unit.avoid`).
 """
@@ -29,14 +28,14 @@ class DelayScheduling:
         for machine, rack in enumerate(racks):
             self._in_rack[rack] |= 1 << machine
         self.is_on = self._waits_ns[1] > 0
-        #: The time of the last event that came with one.
+        #: The time of the last event that carried a timestamp.
         self.now_ns = 0
         #: When a unit accepts more machines: the time, a serial number, the unit. Outdated entries are skipped.
         self._due: list[tuple[int, int, Unit]] = []
         self._serial = 0
 
     def begin(self, unit: Unit) -> None:
-        """A unit begins to wait, or was granted a machine that it prefers."""
+        """Restart a unit's delay: it starts waiting, or was granted a preferred machine."""
         if self.is_on:
             unit.patient_ns = self.now_ns
             for wait_ns in dict.fromkeys(self._waits_ns):

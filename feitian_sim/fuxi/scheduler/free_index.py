@@ -1,10 +1,10 @@
-"""The index of free resources: which machines have room for a unit. A set of machines is the bits of one integer.
+"""The index of free resources: which machines have room for a unit. A set of machines is a bitmask.
 
 For each dimension there is a ladder of amounts: each rung has the set of machines with at least that much free. The
-machines with room for a unit are the intersection of one rung for each dimension. So the answer costs as many ``and``
-of 5,000 bits (0.2 us) as the unit has dimensions, however many machines there are. Rungs are the amounts that units
-really ask for, so that answers are exact. If there are more amounts than a ladder may have rungs, the next lower rung
-gives candidates, and these are checked one by one.
+machines with room for a unit are the intersection of one rung for each dimension. So the answer costs as many ``and`` of
+5,000 bits (0.2 us) as the unit has dimensions, however many machines there are. Rungs are the amounts that units actually
+request, so that answers are exact. If there are more amounts than a ladder may have rungs, the next lower rung yields
+candidates, and these are checked one by one.
 
 A machine is also on one of a few *levels* by how much of it is free, for policies that pack or spread.
 """
@@ -39,7 +39,7 @@ def next_machine(mask: int, start: int) -> int:
 
 
 class Shape:
-    """A resource vector that units ask for. ``needs``: the dimensions with an amount above 0, and these amounts."""
+    """A resource vector that units request. ``needs``: the dimensions with an amount above 0, and these amounts."""
 
     __slots__ = ("needs", "users", "vector")
 
@@ -163,7 +163,7 @@ class FreeIndex:
         return self._shown[machine]
 
     def show(self, machine: int, free: Vector, altogether: Sequence[int] | None = None) -> None:
-        """Set what a machine has free for one more unit; ``altogether``: for many, where that is another number."""
+        """Set a machine's free resources for one more unit; ``altogether``: the total free, where that differs."""
         before = self._shown[machine]
         if before == free and altogether is None:
             return

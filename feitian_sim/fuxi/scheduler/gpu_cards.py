@@ -1,13 +1,13 @@
-"""The GPUs of a machine, card by card: a process has whole cards, or a share of one.
+"""Per-GPU allocation on a machine: a process has whole GPUs, or a share of one.
 
-A machine that has half of each of two cards free has no card free. So what one more process can get is not the sum of
-what is free (fragmentation; Weng et al., Beware of Fragmentation, USENIX ATC 2023). It is a single number all the same:
-all cards that are free as a whole, or else the largest free share. A process fits exactly when it needs no more.
+A machine that has half of each of two GPUs free has no whole GPU free. So what one more process can get is not the sum of
+what is free (fragmentation; Weng et al., Beware of Fragmentation, USENIX ATC 2023). It is still a single number: all
+completely free GPUs, or else the largest free share. A process fits exactly when it needs no more.
 
-Shares go to the fullest card with room (best fit), so that whole cards stay free. Amounts are in thousandths of a card.
-The processes of a unit on one machine are alike: the one that ends is the one that came last. A FuxiMaster that takes
-over learns what runs on a machine and not on which card. It packs the processes anew, the largest first; where that does
-not succeed, some share a card in its count until one of them has ended.
+Shares go to the fullest GPU with room (best fit), so that whole GPUs stay free. Amounts are in thousandths of a GPU. The
+processes of a unit on one machine are interchangeable: the newest is taken to end first. After a failover the FuxiMaster
+learns what runs on a machine, but not on which GPU. It repacks the processes, the largest first; where that fails, some
+share a GPU in its accounting until one of them has ended.
 """
 
 from __future__ import annotations
@@ -19,18 +19,18 @@ from feitian_sim.fuxi.resources import CARD
 
 
 class GpuCards:
-    """The GPUs of one machine: what is free of each card, and which cards the processes of each unit have."""
+    """The GPUs of one machine: the free share of each, and which GPUs the processes of each unit hold."""
 
     __slots__ = ("_held", "free")
 
     def __init__(self, cards: int = 0) -> None:
         self.free = [CARD] * cards
-        # Unit -> for each of its processes, in order of their arrival: how much it needs, and which cards it has.
+        # Unit -> for each of its processes, in order of arrival: how much it needs, and which GPUs it holds.
         self._held: dict[Hashable, list[tuple[int, tuple[int, ...]]]] = {}
 
     @property
     def available(self) -> int:
-        """The most that one more process can get."""
+        """The maximum amount that one more process can get."""
         whole = self.free.count(CARD)
         return whole * CARD if whole else max([0, *self.free])
 
@@ -41,10 +41,10 @@ class GpuCards:
         return sum(free // amount for free in self.free if free > 0)
 
     def take(self, unit: Hashable, amount: int, count: int) -> None:
-        """``count`` more processes get cards. Where there is no room for them, they get the emptiest ones."""
+        """Assign GPUs to ``count`` more processes. If there is no room, they get the emptiest GPUs."""
         cards, each = max(1, amount // CARD), min(amount, CARD)
         for _ in range(count):
-            # By what is left afterwards: the fullest card with room is first, then those without room.
+            # Sorted by the remainder: the fullest GPU with room is first, those without room are last.
             order = sorted(range(len(self.free)), key=lambda card: (self.free[card] < each, abs(self.free[card] - each)))
             places = tuple(order[:cards])
             for card in places:
@@ -62,9 +62,9 @@ class GpuCards:
             del self._held[unit]
 
     def resize(self, cards: int) -> None:
-        """The machine has so many cards from now on: pack its processes anew.
+        """Set the machine's number of GPUs, and repack its processes.
 
-        What runs on a machine is known to a new FuxiMaster before the machine counts with its cards.
+        A new FuxiMaster learns what runs on a machine before it learns the machine's GPU capacity.
         """
         self.free = [CARD] * cards
         held, self._held = self._held, {}
@@ -72,9 +72,9 @@ class GpuCards:
             self.take(unit, processes[0][0], len(processes))
 
     def foreseen(self, ending: Mapping[Any, int], reserved: Mapping[Any, tuple[int, int]]) -> GpuCards:
-        """The cards when ``ending`` (unit -> processes) have ended and ``reserved`` (unit -> amount, count) have begun.
+        """The GPUs after ``ending`` (unit -> processes) have ended and ``reserved`` (unit -> amount, count) have started.
 
-        Nothing is free while there is no room for what is reserved: it waits for processes that are being ended.
+        Nothing is free while a reservation has no room: it waits for processes that are being ended.
         """
         twin = GpuCards()
         twin.free = list(self.free)

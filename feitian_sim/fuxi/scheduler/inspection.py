@@ -21,7 +21,7 @@ _MASTER = 0
 class Waiting:
     """A waiting unit. ``room``: how many its quota allows (-1: any number).
 
-    ``unclaimed``: for how many of the ``wanted`` nothing is reserved.
+    ``unclaimed``: how many of the ``wanted`` have no reservation.
     """
 
     app: str

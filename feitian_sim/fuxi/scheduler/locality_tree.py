@@ -1,10 +1,10 @@
 """The locality tree: units wait at machines, at racks and at the cluster (Fuxi, VLDB 2014, sec. 3.3).
 
-A unit that still wants something waits at the cluster, and besides at every machine and rack that it prefers. What is
-freed on a machine is offered to three queues: the machine's, its rack's, the cluster's. Units go in this order: first
-those within their group's minimum quota; then by priority; then the machine's queue before the rack's before the
-cluster's; then by the fairness policy's key; then by waiting time. How a queue finds the first unit without looking at
-all of them is explained in :mod:`.wait_queue`.
+A unit with unmet demand waits at the cluster, and also at every machine and rack that it prefers. Resources freed on a
+machine are offered to three queues: the machine's, its rack's, the cluster's. Units are served in this order: first those
+within their group's minimum quota; then by priority; then the machine's queue before the rack's before the cluster's;
+then by the fairness policy's key; then by waiting time. :mod:`.wait_queue` explains how a queue finds the first unit
+without scanning all of them.
 """
 
 from __future__ import annotations
@@ -76,7 +76,7 @@ class LocalityTree:
             self._leave(unit, node)
 
     def served(self, unit: Unit, machine: int, count: int) -> None:
-        """A unit was granted ``count`` on a machine: it prefers so many fewer there and in its rack."""
+        """Reduce a unit's preferences for a machine and its rack after a grant of ``count`` there."""
         if unit.preferred_machines:
             self._fulfil(unit, unit.preferred_machines, machine, machine, count)
         if unit.preferred_racks:
@@ -91,8 +91,7 @@ class LocalityTree:
                     self.cluster.wait_queues[self._queue_key(other)].usage_decreased(other)
 
     def best_for(self, machine: Machine, bit: int) -> tuple[Unit, int] | None:
-        """The unit that gets what a machine has free, and the level of its queue; None when no unit can use it, or
-        may."""
+        """The unit that gets a machine's free resources, and the level of its queue; None if none is eligible."""
         free = machine.open_free()
         if self._several_groups:
             found = self._best_for(machine, bit, free, self._owed)
@@ -101,7 +100,7 @@ class LocalityTree:
         return self._best_for(machine, bit, free, self._allowed)
 
     def best_anywhere(self, with_room: Callable[[Shape], int], most: Sequence[int], group: Group | None) -> Unit | None:
-        """The first of all waiting units (of one group) that fits somewhere; ``most``: the most that any may need."""
+        """The first waiting unit (of one group) that fits somewhere; ``most``: the upper limit on its resources."""
         wait_queues = [
             wait_queue for wait_queue in self.cluster.wait_queues.values() if group is None or wait_queue.group is group
         ]

@@ -1,14 +1,14 @@
-"""Preemption: which units must end so that others with a better right can run (Fuxi, VLDB 2014, sec. 3.4).
+"""Preemption: which units must end so that others that take precedence can run (Fuxi, VLDB 2014, sec. 3.4).
 
-There are two levels. *Priority*: a unit may displace units of lower priority of its own quota group. *Quota*: a unit
-that is within its group's minimum may displace units of groups that use more than theirs, down to the minimum and no
-further. On a machine the lowest priority always goes first; the preemption policy decides among equals. Application
-masters are spared, since an application depends on its master in everything.
+There are two levels. *Priority*: a unit may displace units of lower priority of its own quota group. *Quota*: a unit that
+is within its group's minimum may displace units of groups that use more than theirs, down to the minimum and no further.
+On a machine the lowest priority always goes first; the preemption policy decides among equals. Application masters are
+spared, since an application depends on its master in everything.
 
-Both come before fairness: what an application was asked to give back (:mod:`.reclaiming`) may be preempted as well.
+Both override fairness: units that are being reclaimed (:mod:`.reclaiming`) may be preempted as well.
 
 A preempted process needs time to end. Until then its resources are reserved (*claimed*) for the unit that caused the
-preemption. Resources that are returning already count before another unit is displaced, so that one request never
+preemption. Resources that are already returning count before another unit is displaced, so that one request never
 displaces twice.
 """
 
@@ -28,7 +28,7 @@ from feitian_sim.fuxi.scheduler.victim_choice import PreemptionPolicy, Victim
 _MASTER = 0
 #: Below all priorities: something is returning on the machine already.
 _NOBODY = -(1 << 62)
-#: Machines that are looked at before the cheapest of them is taken.
+#: Number of machines evaluated before the cheapest of them is chosen.
 _AT_A_TIME = 256
 
 
@@ -88,7 +88,7 @@ class Preemption:
         return list(touched)
 
     def _withdraw(self, moves: Moves, touched: dict[Machine, None]) -> None:
-        """Nothing that was asked back is to be given back any more."""
+        """Withdraw all outstanding reclaim requests."""
         for unit in list(self._accounting.asked):
             for machine, count in self._accounting.forgo(unit):
                 moves.add(unit, machine.index, count, "fairness")
@@ -202,7 +202,7 @@ class Preemption:
 
 
 class _Search:
-    """Plans for one kind of unit: machines are looked at a few hundred at a time, the cheapest of these first."""
+    """Plans for one kind of unit: machines are evaluated a few hundred at a time, the cheapest plan first."""
 
     __slots__ = ("_machines", "_plans", "exhausted")
 

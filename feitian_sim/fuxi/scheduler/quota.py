@@ -1,9 +1,9 @@
 """Quota groups: what each is guaranteed, what it may borrow, and its users.
 
-A group has a *minimum*: a share of the cluster that it gets whenever it asks. What it does not use, others may borrow,
-each up to its *maximum*. A waiting request that stays within its group's minimum is *owed*: it goes first when
-something is freed, and if nothing is, borrowers give back (see :mod:`.preemption`). The minimums together are at most
-the whole cluster, so that all can be kept at once.
+A group has a *minimum*: a share of the cluster that it gets on request. Others may borrow what it does not use, each up
+to its *maximum*. A waiting request that stays within its group's minimum is *owed*: it goes first when something is
+freed, and if nothing is, borrowers are preempted (see :mod:`.preemption`). The minimums add up to at most the whole
+cluster, so that all can be met at once.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ class Group:
 
     def resize(self, totals: Sequence[int]) -> None:
         """The resources of the cluster have changed: compute the minimum and the maximum."""
-        # The list stays the same: the fairness policy looks at it, too.
+        # Updated in place: the fairness policy reads the same list.
         self.minimum[:] = [int(whole * self.config.minimum) for whole in totals]
         if self.config.maximum < 1:
             self.maximum = [int(whole * self.config.maximum) for whole in totals]

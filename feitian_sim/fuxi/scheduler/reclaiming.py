@@ -1,13 +1,13 @@
-"""Reclaiming: parties above their fair share are asked to give units back to those below.
+"""Reclaiming: parties above their fair share are requested to return units to those below.
 
 The fairness policy compares parties (applications, users or groups) by a key, such as the dominant share. The waiting
-party with the smallest key gets one unit more from the party with the largest, as long as that one keeps at least the
-key that the other gets. This is repeated until nothing changes. So the allocation is that of progressive filling
-(Ghodsi et al., NSDI 2011, algorithm 1), whichever application came first, as far as the units fit on the machines.
+party with the smallest key gets one more unit from the party with the largest, as long as the donor's key stays at or
+above the receiver's. This is repeated until nothing changes. So the allocation is that of progressive filling (Ghodsi et
+al., NSDI 2011, algorithm 1), whichever application came first, as far as the units fit on the machines.
 
-Nothing is preempted. An application is asked to end workers between two instances, so that no work is lost, and the
-units stay its own until then (:attr:`.allocations.Unit.asked`). What they free is reserved for the unit for which they
-were asked. Units of higher priority, application masters, and what is within a group's minimum are spared.
+Nothing is preempted. An application is requested to end workers between two instances, so that no work is lost, and keeps
+the units until then (:attr:`.allocations.Unit.asked`). The freed resources are reserved for the unit for which they were
+reclaimed. Units of higher priority, application masters, and usage within a group's minimum are spared.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ _MASTER = 0
 
 
 def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Unit], moves: Moves) -> list[Machine]:
-    """Ask for units for all that wait below their fair share; returns the machines with new reservations."""
+    """Reclaim units for all waiting parties below their fair share; returns the machines with new reservations."""
     needs = [(unit, left) for unit in waiting if (left := unit.wanted - total(unit.claimed))]
     if not needs:
         return []
@@ -43,14 +43,14 @@ def reclaim(accounting: Accounting, policy: FairnessPolicy, waiting: Iterable[Un
 
 
 class _Giving:
-    """The units that may be asked back, in order of the keys that their parties keep without one; the largest first."""
+    """The reclaimable units, ordered by their party's key after losing one; the largest first."""
 
     def __init__(self, accounting: Accounting, policy: FairnessPolicy, moves: Moves) -> None:
         self._machines = accounting.machines
         self._accounting = accounting
         self._policy = policy
         self._moves = moves
-        #: By unit, the machines on which it may still be asked for, as bits.
+        #: By unit, the machines on which it may still be reclaimed, as bits.
         self._places: dict[Unit, int] = {}
         for machine in accounting.machines:
             for unit in machine.units if machine.up and not machine.closed else ():
@@ -64,7 +64,7 @@ class _Giving:
         self._latest = 0
 
     def key(self, unit: Unit, count: int) -> float:
-        """The key of a unit's party with ``count`` more of it, once all that is reserved or asked back has moved."""
+        """The key of a unit's party with ``count`` more of it, once all reservations and reclaims have completed."""
         use = _planned_use(unit.party)
         add(use, unit.shape, count)
         return self._key(unit.party, use)
@@ -73,7 +73,7 @@ class _Giving:
         return self._policy.key(Party(party.name, use, party.totals, party.minimum))
 
     def give_one(self, unit: Unit) -> Machine | None:
-        """Ask for what one more of a unit needs, and reserve it; returns the machine, None when no party is richer."""
+        """Reclaim and reserve room for one more of a unit; returns the machine, or None if no party is richer."""
         least = self.key(unit, 1)
         aside = []
         machine = None
@@ -102,7 +102,7 @@ class _Giving:
         return has_right and other.party is not unit.party and other.priority <= unit.priority
 
     def _find(self, unit: Unit, other: Unit, least: float) -> Machine | None:
-        """Reserve one more of a unit on a machine where another is; in turn, so that no machine gets all of a kind."""
+        """Reserve one more of ``unit`` on a machine that runs ``other``; round-robin, so that no machine gets all."""
         kind = (unit.party, unit.group, unit.shape, unit.priority)
         while among := self._places[other] & ~unit.avoid & ~self._vain.get(kind, 0):
             # The next machine in turn.
@@ -119,13 +119,13 @@ class _Giving:
                 if not _staying(giver, machine):
                     self._places[giver] &= ~bit
             self._accounting.claim(unit, machine, 1)
-            # Look here again if there is room for another one; else go on to the next machine.
+            # Stay on this machine if it has room for another unit; else advance to the next machine.
             self._latest = machine.index + (not unit.shape.fit(machine.coming()))
             return machine
         return None
 
     def _needed(self, unit: Unit, first: Unit, machine: Machine, least: float) -> dict[Unit, int] | None:
-        """Units to give back on a machine for one more of a unit, beginning with ``first``; None if it is not enough."""
+        """Units to reclaim on a machine for one more of a unit, starting with ``first``; None if not enough."""
         ending = machine.ending()
         short = machine.missing(unit.shape, ending)
         over = unit.group.over_maximum(unit.shape)
@@ -155,7 +155,7 @@ class _Giving:
 
 
 def _relieves(giver: Unit, unit: Unit, short: Sequence[int], over: Sequence[int]) -> bool:
-    """Whether the end of one of ``giver`` frees something that ``unit`` lacks.
+    """Whether ending one process of ``giver`` frees a resource that ``unit`` is missing.
 
     ``short``: what is missing on the machine; ``over``: by how much the group of ``unit`` would exceed its maximum.
     """
@@ -164,7 +164,7 @@ def _relieves(giver: Unit, unit: Unit, short: Sequence[int], over: Sequence[int]
 
 
 def _staying(unit: Unit, machine: Machine) -> int:
-    """The number of a unit that may stay on a machine, and was not asked back."""
+    """The number of a unit's processes on a machine that are held and not being reclaimed."""
     return unit.held.get(machine.index, 0) - unit.asked.get(machine.index, 0)
 
 

@@ -1,12 +1,12 @@
 """The scheduler's interface: pure, incremental, without a clock (F2, F3, F8).
 
-Every call is one event: a request changes, processes have ended, a machine comes, goes or is closed. The event is
-recorded, and whatever it makes possible is decided at once; the answer is a list of moves. The whole problem is never
-solved again. The caller gives the time (``now_ns``) and the random stream. Machines are numbers in the order of
+Every call is one event: a request changes, processes have ended, a machine joins, leaves or is closed. The event is
+recorded, and whatever it makes possible is decided at once; the result is a list of moves. The whole problem is never
+solved again. The caller supplies the time (``now_ns``) and the random stream. Machines are numbers in the order of
 ``machines``.
 
-What a call costs depends on what it changes. A request costs a few operations on bit sets of machines
-(:mod:`.free_index`). Freed resources cost a look at the heads of the queues of one machine, its rack and the cluster
+The cost of a call depends on what it changes. A request costs a few operations on bit sets of machines
+(:mod:`.free_index`). Freed resources cost a check of the queue heads of one machine, its rack and the cluster
 (:mod:`.locality_tree`).
 """
 
@@ -104,7 +104,7 @@ class Scheduler:
         return self._answer(moves)
 
     def close(self, machine: int) -> list[Move]:
-        """Close a machine: nothing new is granted on it; what runs there runs on."""
+        """Close a machine: nothing new is granted on it; existing processes keep running."""
         self._accounting.machines[machine].closed = True
         self._drop_claims(machine)
         self._granting.freed(self._accounting.machines[machine])
@@ -207,7 +207,7 @@ class Scheduler:
     # Recovery and periodic work
 
     def adopt(self, app: str, unit: int, machine: int, count: int, vector: Vector) -> None:
-        """Record units that run on a machine already; never refused, even for an unknown application."""
+        """Record units that already run on a machine; never rejected, even for an unknown application."""
         context = self._apps.get(app)
         if context is None:
             context = self._add(app, "", next(iter(self.groups.values())), 0)
@@ -258,7 +258,7 @@ class Scheduler:
         return self._answer(moves)
 
     def reclaim(self, now_ns: int) -> list[Move]:
-        """The periodic work of fairness: applications are asked to give back what they have above their fair share."""
+        """The periodic fairness check: reclaim units from applications above their fair share."""
         self._delay.now_ns = now_ns
         moves = Moves()
         if self.reclaims and not self._granting.held:
@@ -320,7 +320,7 @@ class Scheduler:
         """Raises AssertionError when an invariant is broken."""
         check_accounting(self._accounting, self.groups, self._apps, self._tree)
 
-    # Inside
+    # Internals
 
     def _changed(self, app: str, changes: Sequence[UnitDemand], now_ns: int, totals: bool) -> list[Move]:
         context = self._apps[app]
@@ -398,7 +398,7 @@ class Scheduler:
             self._accounting.claim(unit, context, -count)
 
     def _forget_asked(self, app: App) -> None:
-        """An application master may have missed what it was asked to give back, or has just begun: ask anew later."""
+        """Cancel reclaim requests, which the application master may have missed; they are issued again later."""
         for unit in app.units.values():
             for machine, _ in self._accounting.forgo(unit):
                 self._granting.freed(machine)

@@ -1,14 +1,13 @@
-"""Wait queues of resource requests, grouped by shape: when resources are freed, only the heads of a few groups are
-compared.
+"""Wait queues of resource requests, grouped by shape, so that only the heads of a few groups are compared.
 
-A :class:`ShapeQueue` holds the units that ask for the same resource vector. It is a heap whose entries may be out of
-date: an entry is valid while its unit refers to it. A :class:`WaitQueue` holds the shape queues of one quota group (and
-of one user, where the fairness policy compares users). Which of them fit into something is found by a few intersections
+A :class:`ShapeQueue` holds the units that request the same resource vector. It is a heap whose entries may be stale: an
+entry is valid while its unit refers to it. A :class:`WaitQueue` holds the shape queues of one quota group (and of one
+user, where the fairness policy compares users). The shapes that fit into freed resources are found by a few intersections
 of bit sets, with a bit for each shape queue, on ladders as in :mod:`.free_index`. The first unit is found in a list of
 the shape queues in order of their heads.
 
-Keys change while units wait, where applications are compared by what they use. A key that has risen is corrected when
-it comes to the front, since the outdated one is too small. A key that has fallen gets a new entry at once.
+Keys change while units wait, where applications are compared by their usage. A key that has risen is corrected when it
+comes to the front, since the stale key is too small. A key that has fallen gets a new entry at once.
 """
 
 from __future__ import annotations
@@ -24,8 +23,8 @@ from feitian_sim.fuxi.scheduler.quota import Group
 
 #: The place of a unit in its wait queue: negated priority, the party's key, its turn.
 Rank = tuple[int, float, tuple[int, int, int, int]]
-#: Up to so many shape queues, a wait queue looks at all of them. At machines and racks, of which there are many, it is so
-#: many times more, since ladders have to be built before they save anything.
+#: A wait queue with up to _FEW shape queues scans them all. At machines and racks, of which there are many, the threshold
+#: is _TIMES_MORE times higher, since ladders have to be built before they save anything.
 _FEW = 6
 _TIMES_MORE = 8
 
@@ -58,7 +57,7 @@ class Order:
 
 
 class ShapeQueue:
-    """The waiting units that ask for one shape, in order."""
+    """The waiting units that request one shape, in order."""
 
     __slots__ = ("heap", "live", "node", "shape", "slot", "standing")
 
@@ -114,7 +113,7 @@ class ShapeQueue:
         return entry
 
     def scanned(self, order: Order, places: int) -> Entry | None:
-        """As ``first``, for heaps whose keys are not kept up to date: all units are looked at."""
+        """As ``first``, for heaps whose keys are not kept up to date: all units are scanned."""
         fresh = [order.entry(unit) for unit in self.units() if not unit.avoid or places & ~unit.avoid]
         return min(fresh, default=None)
 
@@ -135,7 +134,7 @@ class ShapeQueue:
 
 
 class _Needs:
-    """Shape queues by how much of one resource they need: each rung has those that need at most so much."""
+    """Shape queues by their need of one resource: each rung has those that need at most its amount."""
 
     __slots__ = ("masks", "rungs")
 
@@ -176,7 +175,7 @@ class WaitQueue:
         #: The party by which it is compared with other wait queues.
         self.party = party
         self._order = order
-        #: Whether it is notified of keys that fall; if not, all units are looked at.
+        #: Whether it is notified of keys that fall; if not, all units are scanned.
         self._exact = exact or not order.shifting
         self._few = _FEW if exact else _FEW * _TIMES_MORE
         self._queues: list[ShapeQueue] = []
@@ -221,7 +220,7 @@ class WaitQueue:
     def best(self, limit: Sequence[int], place: int, room: Callable[[Shape], int] | None = None) -> Unit | None:
         """The first unit whose shape is within ``limit`` and that does not avoid the machine of the bit ``place``.
 
-        With ``room``: that does not avoid all the machines that this gives for its shape.
+        With ``room``: the first that does not avoid all the machines that ``room`` returns for its shape.
         """
         if self.epoch != self._order.epoch:
             self._renew()

@@ -1,4 +1,4 @@
-"""Services as a kind of application: makes the ServiceMaster in a process that a Tubo has started."""
+"""Services as a kind of application: creates the ServiceMaster in a process that a Tubo has started."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
 """The client of a service for other packages: it reads and writes keys, and finds the workers that serve them.
 
-The client reads the partition table from Nuwa once and caches it. If the worker does not have the key or does not
-answer, the client reads the table again and repeats the request, with growing pauses; all requests that wait at one
-time share one read. It consists of callbacks only: a request costs its messages and a few calls.
+The client reads the partition table from Nuwa once and caches it. If the worker does not have the key or does not answer,
+the client reloads the table and retries with exponential backoff; all requests that wait at one time share one read. It
+consists of callbacks only: a request costs its messages and a few calls.
 """
 
 from __future__ import annotations
@@ -20,13 +20,13 @@ from feitian_sim.kuafu import CallError, Endpoint
 from feitian_sim.nuwa.client import NuwaClient
 from feitian_sim.nuwa.results import Answer
 
-#: ``done(answered, tries)``: called when a request has ended; None: it was not answered in time; not ``ok``: it is
-#: refused for good, and ``body`` is the :class:`CallError`.
+#: ``done(answered, tries)``: called when a request has ended; None: it timed out; not ``ok``: it is permanently rejected,
+#: and ``body`` is the :class:`CallError`.
 Done = Callable[[Answered | None, int], object]
-#: Errors for which a request is not repeated: the client may not make it, or it is too large for any message.
+#: Errors that are not retried: permission is denied, or the request is too large for any message.
 _REFUSED = ("denied", "too-large")
 _PATIENCE_NS = 30 * SECOND
-#: Pauses are doubled at most so many times: more than any longest pause needs.
+#: Maximum number of backoff doublings: more than any backoff limit needs.
 _DOUBLINGS = 62
 
 
@@ -90,7 +90,7 @@ class ServiceClient:
         self._routes: Routes | None = None
         self._is_reading = False
         self._waiting: list[_Asked] = []
-        #: How often the table was read, and how often requests were repeated.
+        #: Number of table reads, and number of retries.
         self.reads = 0
         self.retries = 0
 
@@ -104,10 +104,10 @@ class ServiceClient:
         size_bytes: int = 256,
         until_ns: int | None = None,
     ) -> None:
-        """Send a request to the partition of a key; ``done(answered, tries)`` is called by ``until_ns``, which is 30 s
-        from now by default.
+        """Send a request to the partition of a key.
 
-        A request that was not answered may have been served or not, also when it is repeated.
+        ``done(answered, tries)`` is called by ``until_ns``, which is 30 s from now by default. A request that was not
+        answered may or may not have been served, also when it is retried.
         """
         if until_ns is None:
             until_ns = self._sim.now + _PATIENCE_NS

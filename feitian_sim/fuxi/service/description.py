@@ -157,8 +157,10 @@ class PartitionsConfig(StrictModel):
         return self
 
     def first_keys(self) -> tuple[bytes, ...]:
-        """The first key of each partition at the beginning. The first partition has also the keys before the first
-        integer, the last those behind the last."""
+        """The first key of each initial partition.
+
+        The first partition also has the keys before the first integer, the last those after the last.
+        """
         if self.bounds:
             return self.bounds
         return b"", *[integer_key(self.keys * place // self.count) for place in range(1, self.count)]

@@ -7,8 +7,10 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("fuxi.service_started")
 class ServiceStarted(Fact):
-    """A ServiceMaster holds its service's lock and has read its table. ``adopted``: workers of the attempt before that
-    run on."""
+    """A ServiceMaster holds its service's lock and has read its table.
+
+    ``adopted``: running workers taken over from the previous attempt.
+    """
 
     app: str
     attempt: int
@@ -18,8 +20,11 @@ class ServiceStarted(Fact):
 
 @fact("fuxi.partition_loaded")
 class PartitionLoaded(Fact):
-    """A worker serves a partition from now on. ``low``, ``high``: its keys, hexadecimal; an empty ``high`` is the end of
-    all keys. ``took_ns``: since it was told to."""
+    """A worker starts serving a partition.
+
+    ``low``, ``high``: its keys, hexadecimal; an empty ``high`` is the end of all keys. ``took_ns``: time since the worker
+    received the assignment.
+    """
 
     app: str
     partition: int
@@ -33,9 +38,12 @@ class PartitionLoaded(Fact):
 
 @fact("fuxi.partition_unloaded")
 class PartitionUnloaded(Fact):
-    """A worker has stopped serving a partition: ``moved`` (by order), ``split``, ``merged``, ``lease`` (it has run
-    out), ``fenced`` (another worker has taken over its log), ``failed`` (its files cannot be written), ``stopped``,
-    ``died``, or what its program says. ``closed_ns``: for how long it had accepted no requests."""
+    """A worker has stopped serving a partition.
+
+    Reasons: ``moved`` (on command), ``split``, ``merged``, ``lease`` (it has expired), ``fenced`` (another worker has
+    taken over its log), ``failed`` (its files cannot be written), ``stopped``, ``died``, or one from its program.
+    ``closed_ns``: for how long it had accepted no requests.
+    """
 
     app: str
     partition: int

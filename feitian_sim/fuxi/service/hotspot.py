@@ -1,9 +1,8 @@
 """Hot spots: partitions and workers with too many requests, and policies against them. Pure.
 
-A policy gets the rate of every partition and every worker that serves, and names at most a few partitions to split, to
-move or to merge. Splitting makes a hot range into two that can be on different workers; moving evens out the load of
-workers. A partition that cannot be split can have a worker of its own. Merging keeps the number of partitions down
-after a hot spot.
+A policy gets the rate of every partition and every serving worker, and names at most a few partitions to split, to move
+or to merge. Splitting turns a hot range into two that can be on different workers; moving balances the load of workers. A
+partition that cannot be split can have a worker of its own. Merging keeps the number of partitions down after a hot spot.
 """
 
 from __future__ import annotations
@@ -46,12 +45,12 @@ class WorkerSight:
 
 @dataclass(frozen=True, slots=True)
 class HotLimits:
-    """The limits from the service's description. ``split_above``, ``move_above``: requests per second of a partition,
-    of a worker; ``imbalance``: a worker may have so many times the mean, if it has a tenth of ``move_above``; ``most``:
-    partitions in total.
+    """The limits from the service's description.
 
-    ``split_bytes``: a larger partition is split. ``merge_below``: requests per second of two neighbours that are
-    merged, if more than ``least`` partitions are left.
+    ``split_above``, ``move_above``: requests per second of a partition, of a worker. ``imbalance``: maximum multiple of
+    the mean load, for workers above a tenth of ``move_above``. ``most``: maximum number of partitions. ``split_bytes``: a
+    larger partition is split. ``merge_below``: two neighbours with fewer requests per second are merged, if more than
+    ``least`` partitions are left.
     """
 
     split_above: float

@@ -126,12 +126,12 @@ NEVER = 1 << 62
 class Request:
     """Client to worker: write to a partition, or read from it; ``key`` is in it according to the table.
 
-    ``body``: what the partition's program is asked. If it has a method ``resource(app)``, the client needs the permission
-    ``write`` on the resource that this returns, otherwise on the application. It is computed from what the body asks for,
-    so that it cannot be wrong.
+    ``body``: the payload for the partition's program. If it has a method ``resource(app)``, the client needs the
+    permission ``write`` on the resource that this returns, otherwise on the application. The resource is derived from the
+    body's content, so that it cannot be wrong.
 
-    ``until_ns``: after this time the client asks again or has given up. Nothing may be decided for this try later, since
-    another one may have been answered.
+    ``until_ns``: after this time the client retries or has given up. Nothing may be decided for this try later, since
+    another try may have been answered.
     """
 
     app: str

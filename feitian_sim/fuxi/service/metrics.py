@@ -41,7 +41,7 @@ def _tuples(tables: Tables, kind: str, *names: str, **values: object) -> list[tu
 
 
 def _loads(tables: Tables, **values: object) -> list[tuple[float, str, int, int, tuple[str, str]]]:
-    """When a worker began to serve a partition: time, service, partition, token, keys."""
+    """When a worker started serving a partition: time, service, partition, token, keys."""
     found = _tuples(tables, _LOADED, "time_s", "app", "partition", "token", "low", "high", **values)
     return [(time_s, app, partition, token, (low, high or _END)) for time_s, app, partition, token, low, high in found]
 
@@ -157,14 +157,14 @@ def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
 
 
 def _owners(tables: Tables) -> Measured:
-    """The most workers that had one key loaded at any instant, by their own facts."""
+    """The maximum number of workers that had one key loaded at the same instant, by their own facts."""
     loaded = _loads(tables)
     if not loaded:
         return None
     events = [(time_s, 1, (app, partition, token), span) for time_s, app, partition, token, span in loaded]
     unloaded = _tuples(tables, _UNLOADED, "time_s", "app", "partition", "token")
     events += [(time_s, 0, (app, partition, token), ("", "")) for time_s, app, partition, token in unloaded]
-    # At one instant ends come first: after a split, the halves begin when the whole has ended.
+    # At one instant ends come first: after a split, the halves start when the parent has ended.
     events.sort(key=lambda one: one[:2])
     there: dict[tuple[str, int, int], tuple[str, str]] = {}
     most = 0

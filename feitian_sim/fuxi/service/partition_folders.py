@@ -1,7 +1,7 @@
 """Garbage collection of partitions: deletes their folders in Pangu when no row of the partition table names them.
 
-The ServiceMaster says which they are when the table is durable. A later attempt does not know what an earlier one had
-left to do. It lists the service's folder once, and deletes what the table does not name.
+The ServiceMaster names them once the table is durable. A later attempt does not know which deletions an earlier one had
+pending. It lists the service's folder once, and deletes what the table does not name.
 """
 
 from __future__ import annotations

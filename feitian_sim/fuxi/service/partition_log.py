@@ -1,15 +1,15 @@
-"""The log of a partition: log files of Pangu that outlive the workers that serve the partition.
+"""The write-ahead log of a partition: Pangu log files that outlive the workers that serve the partition.
 
 The folder of a partition has a *manifest* and the logs that it names. Both are log files (P12): an owner takes them over
-before it reads them, so that no earlier owner can add anything afterwards. Each record of the manifest is complete. It
-has the names of the logs that are still needed, and a *state* that stands for everything before them. Only the last one
-is read, so the manifest may grow without end.
+before it reads them, so that no earlier owner can append afterwards. Each record of the manifest is complete. It has the
+names of the logs that are still needed, and a *state* that covers everything before them. Only the last record is read,
+so the manifest may grow without bound.
 
 An append is acknowledged when Pangu has acknowledged it. Appends that arrive meanwhile go together into the next record
 (group commit).
 
-A checkpoint has two steps. :meth:`PartitionLog.roll` begins a new log. When everything before it is safe elsewhere,
-:meth:`PartitionLog.commit` writes a state that stands for it, and the older logs are deleted.
+A checkpoint has two steps. :meth:`PartitionLog.roll` starts a new log. When everything before it is safe elsewhere,
+:meth:`PartitionLog.commit` writes a state that covers it, and the older logs are deleted.
 """
 
 from __future__ import annotations
@@ -31,15 +31,15 @@ from feitian_sim.pangu.client.retry import PanguError, PanguRefused
 Appended = Callable[[PanguError | None], object]
 
 _MANIFEST = "manifest"
-#: The end of the manifest that is read first; twice as much if no record begins in it.
+#: Size of the manifest's tail that is read first; doubled if no record starts in it.
 _TAIL_BYTES = 1 << 16
 #: Size of the head of each value in a record.
 _HEAD_BYTES = 4
-#: The most bytes that go together into one record.
+#: Maximum bytes batched into one record.
 _BATCH_BYTES = 1 << 20
 #: One packer for all records: msgpack.packb makes one for each call, with a large buffer.
 _pack = msgpack.Packer().pack
-#: Pause before a log that another partition was about to seal is looked at again; doubled each time.
+#: Backoff before rechecking a log that another partition was about to seal; doubled each time.
 _SEAL_AGAIN_NS = 5 * MILLISECOND
 
 
@@ -64,20 +64,20 @@ class PartitionLog:
         #: The state of the last commit; empty for a partition that never had one.
         self.state = b""
         self._waiting: list[tuple[bytes, int, Appended]] = []
-        # The appends of the record that is under way, and the number of that unfinished operation.
+        # The appends of the record in flight, and the number of that unfinished operation.
         self._sent: list[tuple[bytes, int, Appended]] = []
         self._sent_number = 0
         self._is_sending = False
         owner.on_death(self._cut_off)
-        # What is to happen as soon as no append is under way.
+        # Callback to run as soon as no append is in flight.
         self._at_rest: Callable[[], object] | None = None
 
-    # Beginning
+    # Opening
 
     def open(self) -> Generator[Any, Any, list[bytes] | None]:
         """Take the partition over; returns the values that were appended since :attr:`state` was committed.
 
-        Returns None if the partition has nothing yet: then :meth:`commit` begins it.
+        Returns None if the partition is still empty: then :meth:`commit` initialises it.
         """
         path = self._folder + _MANIFEST
         self._manifest = yield from self._take_over(path)
@@ -161,7 +161,7 @@ class PartitionLog:
     # Appends
 
     def append(self, value: bytes, size_bytes: int, done: Appended) -> None:
-        """Append a value that takes so many bytes; ``done`` is called when it is acknowledged, or may be lost."""
+        """Append a value of ``size_bytes``; ``done`` is called when it is acknowledged, or may be lost."""
         self._waiting.append((value, size_bytes, done))
         self._send_next()
 
@@ -189,7 +189,7 @@ class PartitionLog:
         self._sent_number = self._writer.append_for(self._owner, batch_bytes, record, self._ended)
 
     def _ended(self, error: PanguError | None) -> None:
-        """The record that was under way is acknowledged, or may be lost."""
+        """The record in flight is acknowledged, or may be lost."""
         for _, _, done in self._sent:
             done(error)
         self._sent = []
@@ -203,8 +203,11 @@ class PartitionLog:
     # Checkpoints
 
     def roll(self, rolled: Callable[[], object]) -> Steps:
-        """Begin a new log. ``rolled`` is called at an instant at which no append is under way: all that ended before are
-        in the older logs, all that end later are in the new one."""
+        """Start a new log.
+
+        ``rolled`` is called at an instant with no append in flight: all appends that ended before are in the older logs,
+        all that end later are in the new one.
+        """
         name, writer = yield from self._new_log()
         # A commit that comes before the switch must name it too.
         self._logs.append(name)
@@ -221,8 +224,10 @@ class PartitionLog:
         yield reached
 
     def commit(self, state: bytes, *, since_roll: bool = False) -> Steps:
-        """Make a state durable. ``since_roll``: it stands for everything before the last :meth:`roll`, so that the older
-        logs are deleted. Of two commits that are under way, the later one wins."""
+        """Make a state durable. Of two concurrent commits, the later one wins.
+
+        ``since_roll``: the state covers everything before the last :meth:`roll`, so the older logs are deleted.
+        """
         if not self._logs:
             name, self._writer = yield from self._new_log()
             self._logs = [name]
@@ -256,12 +261,11 @@ class PartitionLog:
         names = yield from self._pangu.list(self._folder)
         needed = {_MANIFEST, *self._logs, *keep}
         for name in names:
-            # A log that is just being begun is not named yet.
+            # A log that is being created is not in the manifest yet.
             if name not in needed and not name.startswith(self._own_logs):
                 yield from self.remove(name)
 
 
 def reason_of(error: PanguError) -> str:
-    """Why a partition cannot go on after an error of its log: ``fenced``, if another owner has taken it over, or
-    ``failed``."""
+    """The reason to stop serving after a log error: ``fenced`` if another owner took over, else ``failed``."""
     return "fenced" if isinstance(error, PanguRefused) and error.code == "fenced" else "failed"

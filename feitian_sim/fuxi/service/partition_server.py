@@ -67,7 +67,7 @@ class ServeWork:
     master: str
 
     def start(self, context: WorkContext, done: Done) -> None:
-        """Begin to serve. ``done`` is never called: the worker serves until it is stopped."""
+        """Start serving. ``done`` is never called: the worker serves until it is stopped."""
         if isinstance(self.plan, ServePlan):
             PartitionServer(self.plan, context, self.master).start()
         elif self.plan is not None:
@@ -86,7 +86,7 @@ class _Pending:
 
 
 class PartitionServer:
-    """A worker that serves, for the life of its process."""
+    """A serving worker, for one incarnation of its process."""
 
     def __init__(self, plan: ServePlan, context: WorkContext, master: str) -> None:
         self._plan = plan
@@ -110,18 +110,18 @@ class PartitionServer:
         self._report_soon = False
         self._reported_ns = self._clock.monotonic_ns
         self._wanted: tuple[Row, ...] = ()
-        # Partitions that wait until those that they are made of are unloaded here.
+        # Partitions that wait until their parents are unloaded here.
         self._waiting: list[ServedPartition] = []
         # Requests that wait for a thread.
         self._queue: deque[_Pending] = deque()
-        # Requests that were served, and go on when they have a thread again.
+        # Requests in progress that continue when they get a thread again.
         self._begun: deque[tuple[int, Callable[[], object]]] = deque()
         self._free = plan.threads
         name = f"{self._app}@{self._machine}#{self._worker}"
         self._threads = context.machine.cpu.thread_pool(self._sim, "worker", name, plan.threads, self.owner)
 
     def start(self) -> None:
-        """Ask for a lease."""
+        """Request a lease."""
         dispatcher = self._plan.cell.dispatcher(self._endpoint)
         dispatcher.open(self._app, self._worker, self)
         self.owner.on_death(partial(dispatcher.close, self._app, self._worker))
@@ -146,14 +146,14 @@ class PartitionServer:
             self._lease_over.cancel()
         if self._has_lease:
             over_ns = self._clock.until(self._until_ns)
-            # A clock that stands still never shows it.
+            # A stopped clock never reaches the expiry time.
             self._over_ns = over_ns if over_ns is not None else NEVER
             self._lease_over = self._clock.timer(self.owner, self._until_ns, self._in_lease)
             if self._sim.facts.wants(ServiceLease):
                 self._sim.emit(ServiceLease(self._app, self._worker, self._machine, over_ns or self._sim.now))
 
     def _renew(self) -> None:
-        """Ask for a longer lease, and report."""
+        """Request a lease renewal, and report partitions and load."""
         self._report_soon = False
         if self._renewal is not None:
             self._renewal.cancel()
@@ -187,7 +187,7 @@ class PartitionServer:
         if lapsed and (self.partitions.attempt, self.partitions.number) >= (reply.attempt, reply.number):
             self._take(self._wanted)
         elif lapsed:
-            # The partitions of the last order may belong to another worker by now. Only newer orders count.
+            # The partitions of the last Hold may belong to another worker by now. Only newer Holds count.
             self.partitions.accepts(reply.attempt, reply.number - 1)
             self._wanted = ()
 
@@ -200,7 +200,7 @@ class PartitionServer:
     # Assigned partitions
 
     def hold(self, call: IncomingCall) -> None:
-        """Handle the order to hold exactly these partitions."""
+        """Handle the command to hold exactly these partitions."""
         message: Hold = call.message
         if self.partitions.accepts(message.attempt, message.number):
             self._master = message.address
@@ -259,8 +259,7 @@ class PartitionServer:
             self._report()
 
     def _close(self, held: ServedPartition, why: str) -> None:
-        """Accept no more requests, and refuse those that wait; unload the partition when the running ones are
-        answered."""
+        """Stop accepting requests and reject queued ones; unload the partition once the running ones are answered."""
         held.why, held.closed_ns = why, self._sim.now
         self.partitions.close(held)
         for one in self._queue:
@@ -284,7 +283,7 @@ class PartitionServer:
             self._report()
 
     def _give_up(self, held: ServedPartition, why: str) -> None:
-        """A partition cannot go on here: the master gives it to a worker again."""
+        """Drop a partition that cannot continue here; the master reassigns it."""
         if self.partitions.get(held.row.partition) is held:
             self._drop(held, why, lost=True)
             self._report()
@@ -326,8 +325,10 @@ class PartitionServer:
             self._next()
 
     def _next(self) -> None:
-        """Give free threads to waiting requests: first to those that have begun. Requests that have timed out, or whose
-        partition has gone, are not computed."""
+        """Assign free threads to waiting requests, first to those in progress.
+
+        Requests that have timed out, or whose partition has gone, are not computed.
+        """
         while self._begun and self._free:
             duration_ns, then = self._begun.popleft()
             self._free -= 1
@@ -383,7 +384,7 @@ class PartitionServer:
             self._unload_if_quiet(held)
 
     def middle(self, call: IncomingCall) -> None:
-        """The master asks where a partition can be split."""
+        """Answer the master's query for a partition's split key."""
         message: AskMiddle = call.message
         held = self.partitions.get(message.partition)
         serves = held is not None and held.state == SERVING and held.row.token == message.token

@@ -1,8 +1,8 @@
-"""Plain program: the program of roles that have none of their own. It counts the writes to each key.
+"""Plain program: the default program of a role. It counts the writes to each key.
 
 Reads compute. Writes go to the partition's log, and are acknowledged from there. The answer to both is the number of
-writes that the key has had, so that a client can tell whether one was lost. After so many writes the partition commits
-the counts as its state, so that its log stays short.
+writes that the key has had, so that a client can detect a lost write. At a fixed interval of writes the partition
+checkpoints the counts as its state, so that its log stays short.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _ENTRY_BYTES = 16
 class PlainProgram:
     """Plain program. Users' own programs may extend it, and say in :meth:`compute_ns` how long a request computes."""
 
-    #: Checkpoint interval: writes after which a partition's log begins anew.
+    #: Checkpoint interval: writes after which a partition's log is rolled.
     commit_every = 1000
     #: Service time: how long a request computes on a healthy core.
     service: DurationDistribution | None = None
@@ -42,7 +42,7 @@ class PlainProgram:
         return program
 
     def load(self, context: PartitionContext) -> Generator[Any, Any, PlainPartition]:
-        """Read the log, or those of the partitions that this one was made of."""
+        """Read the partition's log, or those of its parents."""
         partition = PlainPartition(self, context)
         yield from partition.open()
         return partition
@@ -61,12 +61,12 @@ class PlainPartition:
         self._sim = context.sim
         self._log = PartitionLog(context.sim, context.pangu(), context.owner, context.folder, context.token)
         self._draws = context.sim.stream("fuxi.service", context.app, f"{context.partition}.{context.token}")
-        # By key: the writes that are acknowledged, and those that are under way as well.
+        # By key: the number of acknowledged writes, and the number including writes in flight.
         self._counts: dict[bytes, int] = {}
         self._begun: dict[bytes, int] = {}
         self._since_commit = 0
         self._is_committing = False
-        # The last keys that were asked for, and how many were before.
+        # The most recently requested keys, and the number of requests so far.
         self._keys: list[bytes] = []
         self._asked = 0
 
@@ -99,7 +99,7 @@ class PlainPartition:
     # Requests
 
     def compute_ns(self, request: Request) -> int:
-        """As the program says."""
+        """The compute time of a request, as determined by the program."""
         return self._program.compute_ns(request, self._draws)
 
     def serve(self, request: Request, answer: Callable[[Answered], object]) -> None:
@@ -153,6 +153,6 @@ class PlainPartition:
         return _ENTRY_BYTES * len(self._counts)
 
     def middle(self) -> bytes:
-        """The median of the last keys that were asked for, or the next one if that is the first key of the partition."""
+        """The split key: the median of recently requested keys, or the next if that is the partition's first key."""
         keys = sorted(self._keys or self._counts)
         return next((key for key in keys[len(keys) // 2 :] if key > self._context.low), b"")

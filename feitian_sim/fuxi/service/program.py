@@ -92,8 +92,10 @@ class PartitionContext(Protocol):
         ...
 
     def give_up(self, why: str) -> None:
-        """Stop serving at once, since the partition cannot go on here: another owner has fenced it, or its files cannot
-        be written. The ServiceMaster gives it to a worker again."""
+        """Stop serving at once, because another owner has fenced the partition or its files cannot be written.
+
+        The ServiceMaster reassigns it.
+        """
         ...
 
 
@@ -101,13 +103,13 @@ class LoadedPartition(Protocol):
     """Loaded partition: it answers the requests to its keys."""
 
     def compute_ns(self, request: Request) -> int:
-        """How long a request computes on a healthy core before it is served; asked once for each request."""
+        """How long a request computes on a healthy core before it is served; called once for each request."""
         ...
 
     def serve(self, request: Request, answer: Callable[[Answered], object]) -> None:
         """Answer a request, now or later, in one call of ``answer``.
 
-        An answer that is not ``ok`` means that the partition does not have the key: the client looks for it elsewhere. A
+        An answer that is not ``ok`` means that the partition does not have the key: the client retries elsewhere. A
         request whose ``write`` is false must not change anything: the client may have no permission to write.
         """
         ...
@@ -129,16 +131,16 @@ class LoadedPartition(Protocol):
 
 @runtime_checkable
 class WorkerProgram(Protocol):
-    """Program of a role without partitions. One object serves all workers: it must not keep anything of them."""
+    """Program of a role without partitions. One object serves all workers, so it must keep no per-worker state."""
 
     def run(self, context: WorkContext) -> None:
-        """Begin in a worker that is ready. What it starts belongs to ``context.owner``, and ends with the worker."""
+        """Start in a worker that is ready. What it starts belongs to ``context.owner``, and ends with the worker."""
         ...
 
 
 @runtime_checkable
 class PartitionProgram(Protocol):
-    """Program of a role. One object serves all partitions of all workers: it must not keep anything of them."""
+    """Program of a role. One object serves all partitions of all workers, so it must keep no state about them."""
 
     def load(self, context: PartitionContext) -> Generator[Any, Any, LoadedPartition]:
         """Load a partition. An error of Pangu means that it could not be loaded; it is tried again.

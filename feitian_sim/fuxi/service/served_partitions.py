@@ -26,7 +26,7 @@ class ServedPartition:
         #: Since when it has accepted no requests, and why it is unloaded.
         self.closed_ns = 0
         self.why = ""
-        #: Owner of its activity, a part of the worker's process; None until it begins to load.
+        #: Owner of its activity, a part of the worker's process; None until it starts loading.
         self.owner: Owner | None = None
         #: The loaded partition; None while it loads.
         self.loaded: LoadedPartition | None = None
@@ -44,9 +44,9 @@ class ServedPartitions:
         # The partitions that are served, in the order of their keys.
         self._lows: list[bytes] = []
         self._served: list[ServedPartition] = []
-        # The partitions of which the next report has something to say.
+        # The partitions to include in the next load report.
         self._news: dict[ServedPartition, None] = {}
-        # Partitions that it had to drop, with their tokens, until the master orders something else.
+        # Partitions that it had to drop, with their tokens, until the master changes their assignment.
         self._lost: dict[tuple[int, int], None] = {}
         self._report: Holds | None = None
         #: Attempt and number of the last Hold.
@@ -119,7 +119,7 @@ class ServedPartitions:
         self._report = None
 
     def remove(self, held: ServedPartition, *, lost: bool) -> bool:
-        """Remove a partition. ``lost``: the master did not order it. Returns whether it was served."""
+        """Remove a partition. ``lost``: the master did not request it. Returns whether it was served."""
         had = held.state in (SERVING, UNLOADING)
         self._take_out(held)
         held.state = GONE
@@ -145,14 +145,14 @@ class ServedPartitions:
         return self._report
 
     def take_loads(self) -> tuple[PartitionLoad, ...]:
-        """The requests since the last call, and the sizes of the partitions that were asked."""
+        """The request counts since the last call, and the sizes of the partitions that received requests."""
         news, self._news = self._news, {}
         loads = []
         for held in news:
             assert held.loaded is not None, "it is served"
             loads.append(PartitionLoad(held.row.partition, held.asked, held.loaded.size_bytes))
             if held.asked:
-                # What it was asked last may still change its size.
+                # Its latest requests may still change its size.
                 held.asked = 0
                 self._news[held] = None
         return tuple(loads)

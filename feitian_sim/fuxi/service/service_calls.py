@@ -20,13 +20,15 @@ class ServiceCalls(MachineCalls):
     """The calls of one attempt of a ServiceMaster."""
 
     def assign(self, machine: str, work: Sequence[tuple[int, Any]]) -> None:
-        """Have workers begin to serve."""
+        """Have workers start serving."""
         message = Assign(self._app, self._attempt, self._host.endpoint.address, tuple(work))
         self._call(machine, workers_at(machine), message)
 
     def hold(self, order: HoldOrder, heard: Callable[[Holds], object], failed: Callable[[], object]) -> None:
-        """Tell a worker its partitions. The call is not repeated, since the partitions may have changed by then;
-        ``failed`` is called instead."""
+        """Send a worker its partition assignment.
+
+        The call is not retried, since the partitions may have changed by then; ``failed`` is called instead.
+        """
         host = self._host
         message = Hold(self._app, order.worker, self._attempt, order.number, host.endpoint.address, order.rows)
 
@@ -36,7 +38,6 @@ class ServiceCalls(MachineCalls):
         host.endpoint.call(workers_at(order.machine), message, host.config.call, heard, not_heard)
 
     def ask_middle(self, row: Partition, heard: Callable[[Middle], object]) -> None:
-        """Ask the owner of a partition where it can be split. Without an answer, it is asked again when it is still
-        hot."""
+        """Query a partition's owner for a split key. If unanswered, it is retried while the partition stays hot."""
         message = AskMiddle(self._app, row.worker, row.number, row.token)
         self._host.endpoint.call(workers_at(row.machine), message, self._host.config.call, heard, noop)

@@ -1,10 +1,11 @@
-"""The decisions of a ServiceMaster: its workers, the owners of partitions, splits and moves. Pure; times are by its
-machine's clock.
+"""The decisions of a ServiceMaster: its workers, the owners of partitions, splits and moves.
+
+Pure; times are by its machine's clock.
 
 A partition changes its owner in this order. First the old owner has lost it: it reports that, or its Tubo reports that
-the process has ended, or its lease and the margin have run out. Then the assignment gets the new owner and a new token,
-then the durable table, and then the new owner is told. To move a partition, the master only leaves it out of the list
-of what its owner is to hold.
+the process has ended, or its lease and the margin have expired. Then the assignment gets the new owner and a new token,
+then the durable table, and then the new owner is notified. To move a partition, the master only omits it from the list of
+what its owner is to hold.
 """
 
 from __future__ import annotations
@@ -59,13 +60,13 @@ class ServiceMaster:
         self._gathered = False
         self._gather_ns = now_ns + config.gather
         self._look_ns = now_ns + config.look_every
-        #: By partition: requests per second, bytes, and the times until which it is left alone, and until which it is not
-        #: split, because its owner knows no place.
+        #: By partition: requests per second, bytes, the end of its cooldown, and the time until which it is not split
+        #: because its owner found no split key.
         self.rates: dict[int, float] = {}
         self._sizes: dict[int, int] = {}
         self._settling: dict[int, int] = {}
         self._whole: dict[int, int] = {}
-        # Whether the policy had nothing to do at the last look, and nothing has changed since.
+        # Whether the policy had nothing to do at the last check, and nothing has changed since.
         self._is_calm = False
 
     @property
@@ -78,10 +79,10 @@ class ServiceMaster:
         effects, self.pool.effects = self.pool.effects, Effects()
         return effects
 
-    # Beginning
+    # Startup
 
     def begin(self, now_ns: int) -> None:
-        """Begin the first attempt."""
+        """Start the first attempt."""
         self._settle(now_ns)
 
     def restore(self, holdings: Mapping[tuple[int, str], int], now_ns: int) -> None:
@@ -135,7 +136,7 @@ class ServiceMaster:
         self._settle(now_ns)
 
     def asked_back(self, role: int, machine: str, count: int, now_ns: int) -> None:
-        """Units are to be given back, as when they are taken back, but without a deadline. Once begun, it goes on."""
+        """Units are reclaimed: as :meth:`taken_back`, but without a deadline. A started drain is never cancelled."""
         for worker in self._least_busy(role, machine, max(0, count)):
             worker.draining = True
         self._settle(now_ns)
@@ -245,8 +246,8 @@ class ServiceMaster:
             # Its parents, if it was just made of them, are still being unloaded.
             if not any(one in has for one in (partition, *assignment.rows[partition].parents)):
                 self._hand_over(partition, now_ns, "moved")
-        # If its lease had run out meanwhile, it has not taken what it was told to. It cannot do so before it renews the
-        # lease, so the Hold is resent then.
+        # If its lease had expired meanwhile, it has not loaded its assigned partitions. It cannot do so before it renews
+        # the lease, so the Hold is resent then.
         worker.is_behind = any(has.get(row.partition) != row.token for row in assignment.for_worker(worker.number))
 
     def hold_again(self, number: int, sent: int, now_ns: int) -> None:
@@ -336,7 +337,7 @@ class ServiceMaster:
         owners = set(self.assignment.owners())
         live = [one.until_ns for one in self.pool.workers.values() if one.number in owners and one.until_ns]
         gone = [until_ns for number, until_ns in self.departed.items() if number in owners]
-        # What is held places nothing, and looks again when it goes on.
+        # Nothing is placed during recovery; the check is rescheduled when recovery ends.
         gather = [] if self._gathered or self.is_held or self._serving < 0 else [self._gather_ns]
         look = [self._look_ns] if self._serving >= 0 else []
         return min((*live, *gone, *gather, *look), default=_NEVER)
@@ -351,7 +352,7 @@ class ServiceMaster:
         for number in over:
             del self.departed[number]
         for worker in silent:
-            # When it returns, it is told that it has no partitions.
+            # When it returns, it is notified that it has no partitions.
             worker.serves, worker.until_ns = False, 0
 
     def _relieve(self, now_ns: int) -> None:
@@ -394,7 +395,7 @@ class ServiceMaster:
         return partition not in self._settling and self.assignment.is_settled(partition)
 
     def split(self, row: Partition, middle: bytes, now_ns: int) -> None:
-        """The owner of a partition has said where it can be split; empty: nowhere."""
+        """Split a partition at the key that its owner returned; an empty key means it cannot be split."""
         if not middle or self.assignment.size_bytes > _MOST_TABLE_BYTES:
             self._whole[row.number] = now_ns + self._config.settle
         elif row == self.assignment.rows.get(row.number) and self._is_quiet(row.number):
@@ -413,7 +414,7 @@ class ServiceMaster:
             self.pool.effects.merges.append(WasMerged(first, second, merged))
 
     def _follow(self, parents: tuple[int, ...], children: tuple[int, ...], now_ns: int) -> None:
-        """Partitions take the place of others: share the rates and sizes out, and leave them alone for a while."""
+        """Children replace their parents: divide the rates and sizes among them, and start their cooldown."""
         rate = plain_sum([self.rates.pop(parent, 0.0) for parent in parents])
         size_bytes = sum([self._sizes.pop(parent, 0) for parent in parents])
         for child in children:
@@ -423,7 +424,7 @@ class ServiceMaster:
     # The table
 
     def saved(self, now_ns: int) -> None:
-        """The table is durable: tell the workers whose rows have changed."""
+        """The table is durable: notify the workers whose rows have changed."""
         self._is_calm = False
         changed, unneeded = self.assignment.saved()
         self.pool.effects.unneeded += unneeded

@@ -1,8 +1,8 @@
-"""The driver of one attempt of a ServiceMaster: it holds the lock, keeps the table, and carries out the decisions.
+"""The driver of a ServiceMaster attempt: holds the lock, maintains the table, and executes the decisions.
 
-It comes up in two steps that run side by side: it registers with the FuxiMaster, and waits for the service's lock, reads
-the table and writes it as its own. A later attempt then recovers the workers that still run. It renews leases and tells
-workers their partitions only while no other process can hold the lock.
+Startup has two concurrent steps: it registers with the FuxiMaster, and it waits for the service's lock, reads the table
+and rewrites it as its own. A later attempt then recovers the workers that still run. It renews leases and sends workers
+their partitions only while no other process can hold the lock.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ from feitian_sim.pangu.client import PanguClient
 
 
 class ServiceServer(AppMasterServer):
-    """One attempt of one service's master. Its core calls a machine by its name."""
+    """One attempt of one service's master. Its core identifies machines by name."""
 
     calls: ServiceCalls
     core: ServiceMaster | None
@@ -70,10 +70,10 @@ class ServiceServer(AppMasterServer):
         program = self._cell.program(config.program) if config.program else plain
         return ServePlan(self._cell, fuxi.call, fuxi.retry, config.threads, program)
 
-    # Coming up
+    # Startup
 
     def start(self) -> None:
-        """Wait for the lock; the registration is under way already."""
+        """Wait for the lock; the registration is already in progress."""
         self._file.acquire(self._locked)
 
     def _locked(self) -> None:
@@ -135,13 +135,13 @@ class ServiceServer(AppMasterServer):
             for role in dict.fromkeys(worker.role for worker in there):
                 starting = [worker.number for worker in there if worker.role == role and not worker.ready]
                 if starting:
-                    # The order is idempotent. A Tubo that lost it starts the workers now.
+                    # The command is idempotent. A Tubo that lost it starts the workers now.
                     self.calls.start(machine, self._spec(role), starting)
             known = [worker.number for worker in there if worker.ready]
             self.calls.ask(machine, partial(self._reconciled, machine, known))
 
     def _reconciled(self, machine: str, known: list[int], reply: WorkersAre) -> None:
-        """Of the workers that were ready when a machine was asked, those that do not run there are gone."""
+        """Reconcile with a machine's reply: workers that were ready at the query but do not run there are gone."""
         there = {state.worker for state in reply.workers}
         self.update_core("workers_gone", machine, [number for number in known if number not in there], "vanished")
         for state in reply.workers:
@@ -217,7 +217,7 @@ class ServiceServer(AppMasterServer):
         return [Preference("rack", rack, number) for rack, number in chosen.items()]
 
     def _serve_partitions(self, effects: Effects) -> None:
-        """Have workers begin to serve, and tell them their partitions."""
+        """Have workers start serving, and send them their partitions."""
         work: dict[str, list[tuple[int, ServeWork]]] = {}
         for machine, worker, role in effects.assigns:
             made = ServeWork(("serve", worker), self._plans[role], self._host.endpoint.address)

@@ -36,8 +36,10 @@ class ServingProcess(Protocol):
 
 
 class RequestDispatcher:
-    """Passes requests to the workers of one machine. All of them share the endpoint of the worker runtime, for the life
-    of that process."""
+    """Dispatches requests to the workers of one machine, which share the worker runtime's endpoint.
+
+    It lasts for one incarnation of that process.
+    """
 
     def __init__(self, endpoint: Endpoint) -> None:
         self.endpoint = endpoint
@@ -93,7 +95,7 @@ class ServiceCell:
         self._dispatchers: dict[str, RequestDispatcher] = {}
 
     def dispatcher(self, endpoint: Endpoint) -> RequestDispatcher:
-        """The dispatcher of a machine; a new one for each life of its worker runtime."""
+        """The dispatcher of a machine; a new one for each incarnation of its worker runtime."""
         dispatcher = self._dispatchers.get(endpoint.address)
         if dispatcher is None or dispatcher.endpoint is not endpoint:
             dispatcher = self._dispatchers[endpoint.address] = RequestDispatcher(endpoint)

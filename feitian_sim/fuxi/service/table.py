@@ -91,7 +91,7 @@ def decoded(data: bytes) -> Table:
 
 
 def new_table(bounds: Sequence[bytes], attempt: int) -> Table:
-    """The table of a new service: partitions that begin at these keys, without owners."""
+    """The table of a new service: partitions that start at these keys, without owners."""
     ends = (*bounds[1:], b"")
     rows = tuple(Partition(place, low, high) for place, (low, high) in enumerate(zip(bounds, ends, strict=True), 1))
     return Table(attempt, 0, len(rows), 0, rows)

@@ -1,7 +1,7 @@
-"""A service's lock and table in Nuwa: the holder of the lock reads the table, and writes it under the version last known.
+"""A service's lock and table in Nuwa: the lock holder reads the table and updates it by compare-and-set.
 
-A ServiceMaster whose session is over, or whose write finds another version, has been replaced or must assume so. Its
-process ends and a new one begins, so requests to Nuwa that were never answered need no follow-up.
+A ServiceMaster whose session has expired, or whose write finds another version, has been replaced or must assume so. Its
+process ends and a new one starts, so unanswered requests to Nuwa need no follow-up.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class TableFile:
         return self._lock.token > 0 and self._clock.monotonic_ns < self._client.lease_until_ns
 
     def acquire(self, then: Callable[[], object]) -> None:
-        """Wait for the lock, then go on."""
+        """Wait for the lock, then call ``then``."""
         self._then = then
         self._client.open(lambda: self._make_folder(0))
 
@@ -69,7 +69,7 @@ class TableFile:
         self._then()
 
     def read(self, then: Callable[[Table | None], object]) -> None:
-        """Read the table, then go on with it; None: there is none yet."""
+        """Read the table, then pass it to ``then``; None: there is none yet."""
 
         def answered(answer: Answer) -> None:
             if answer.ok:
@@ -82,5 +82,5 @@ class TableFile:
         self._file.read(answered)
 
     def write(self, table: Table, then: Callable[[], object]) -> None:
-        """Make a table durable, then go on. If another master has written it, this one is replaced."""
+        """Make a table durable, then call ``then``. If another master has written it, this master is replaced."""
         self._file.write(table.encoded(), lambda answer: then() if answer.ok else self._replaced())

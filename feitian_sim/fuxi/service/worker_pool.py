@@ -14,7 +14,7 @@ WORKERS_PER_ATTEMPT = 1_000_000
 
 
 class Worker:
-    """One worker, from the order to start it until it has certainly ended. Times are by the master's clock."""
+    """One worker, from its start command until it has certainly ended. Times are by the master's clock."""
 
     __slots__ = (
         "dirty", "draining", "has", "holds", "is_behind", "machine", "number", "ready", "revoked", "role", "sent",
@@ -26,7 +26,7 @@ class Worker:
         self.role = role
         self.machine = machine
         self.ready = False
-        #: Whether it has asked for a lease, so that it can serve partitions.
+        #: Whether it has requested a lease, so that it can serve partitions.
         self.serves = False
         #: The latest time until which it may serve.
         self.until_ns = 0
@@ -89,11 +89,11 @@ class Effects(WorkerEffects[str]):
     """The decisions of a ServiceMaster after an event."""
 
     wants: list[tuple[int, int]] = field(default_factory=list)
-    #: Workers that are to begin to serve.
+    #: Workers that are to start serving.
     assigns: list[tuple[str, int, int]] = field(default_factory=list)
     holds: list[HoldOrder] = field(default_factory=list)
     moved: list[Moved] = field(default_factory=list)
-    #: Partitions whose owners are to say where they can be split.
+    #: Partitions whose owners are to be queried for a split key.
     middles: list[Partition] = field(default_factory=list)
     splits: list[WasSplit] = field(default_factory=list)
     merges: list[WasMerged] = field(default_factory=list)

@@ -1,4 +1,4 @@
-"""Deadlines on one machine: when processes are killed, and when allowances and requests are given up. Pure."""
+"""Deadlines on one machine: when processes are killed, and when allowances and requests time out. Pure."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ _MEMORY = PHYSICAL.index(MEMORY)
 class Deadlines:
     """The deadlines of one incarnation of a Tubo.
 
-    ``time_ns``: when to look next, perhaps for nothing; None while nothing is due.
+    ``time_ns``: the time of the next check, which may find nothing; None while nothing is due.
     """
 
     def __init__(self, config: TuboConfig) -> None:

@@ -1,4 +1,4 @@
-"""Effects: what the Tubo's core returns, and its driver (:mod:`.server`) carries out."""
+"""Effects: what the Tubo's core returns, and its driver (:mod:`.server`) executes."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ class TellApp:
 
 @record
 class TakenIn:
-    """An allowance has been taken; for checkers."""
+    """An allowance has been applied; for checkers."""
 
     app: str
     unit: int

@@ -27,7 +27,7 @@ class ExitNotifier:
         endpoint.owner.on_death(self._keep_unanswered)
 
     def _keep_unanswered(self) -> None:
-        """An end leaves the process table only with the answer: the next Tubo reports the others again."""
+        """Put unacknowledged exits back into the process table, so that the next Tubo reports them again."""
         for app, ends in self._under_way.values():
             app.gone += ends
 

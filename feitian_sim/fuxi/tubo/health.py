@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from collections import deque
 
-#: Launches that are remembered, and from how many on they count. Source: own assumption.
+#: Number of launches remembered, and the minimum number for a score. Source: own assumption.
 _REMEMBERED = 10
 _FEWEST = 3
 BEST = 100
@@ -27,7 +27,7 @@ class Launches:
         self._last.append(ok)
 
     def forget(self) -> None:
-        """Begin without any launch."""
+        """Clear the launch history."""
         self._last.clear()
 
     @property

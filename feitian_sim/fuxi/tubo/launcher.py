@@ -1,8 +1,7 @@
 """The launchers of a Tubo: they fetch the package of a process, start the process, and end it.
 
-An application master whose process is up gets an endpoint and the clients that it may use (:class:`MasterLauncher`).
-
-A start that is in progress when the Tubo dies begins anew with the next one; so does an end.
+An application master whose process is up gets an endpoint and the clients that it may use (:class:`MasterLauncher`). A
+start or kill that is in progress when the Tubo dies is restarted by the next Tubo.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""The life cycle of the processes of one machine: started when they are allowed, ended, gone, given up. Pure.
+"""The life cycle of the processes of one machine: started when allowed, ended, gone, timed out. Pure.
 
-This is the lower half of the Tubo's core; the upper half (:mod:`.tubo`) handles orders. A process is started when it is
-both requested and allowed. Its resources are free when it is really gone, and not before. A process that was taken back
-is killed when the grace is over. An allowance or a request that was not used for too long is given up.
+This is the lower half of the Tubo's core; the upper half (:mod:`.tubo`) handles commands. A process is started when it is
+both requested and allowed. Its resources are free only when it is really gone. A revoked process is killed after the
+grace period. An allowance or a request that stays unused for too long times out.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.fuxi.tubo.effects import Effect, Kill, Start, TellApp
 from feitian_sim.fuxi.tubo.health import Launches
 from feitian_sim.fuxi.tubo.status_reports import Outgoing
 
-#: Ends of workers that their application did not ask for -> the reason with which their resources are reported free.
+#: Worker exits that their application did not request -> the reason with which their resources are reported free.
 _FREED = {
     "crashed": "exited",
     "memory": "killed",
@@ -98,7 +98,7 @@ class Processes:
         return self._take()
 
     def gone(self, process: Process) -> list[Effect]:
-        """A process that was ordered to end is gone."""
+        """A process that was being killed is gone."""
         if process.state == ENDING:
             self._release(process, process.why)
         return self._take()
@@ -167,7 +167,7 @@ class Processes:
     # Timers
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """Kill processes that were taken back or overuse their memory; give up what waited for too long."""
+        """Kill processes that were revoked or overuse their memory; time out stale requests and allowances."""
         for worker in self.due.found(now_ns):
             if worker.state == RUNNING:
                 self._end_process(worker, "memory")
@@ -184,7 +184,7 @@ class Processes:
             return
         there = [process for process in self._processes_of(unit) if process.owner is not None]
         due -= sum(process.state == ENDING for process in there)
-        # The process that began last has least to lose.
+        # The process that started last loses the least work.
         for process in reversed(there):
             if due <= 0:
                 return

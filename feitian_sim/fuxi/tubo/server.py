@@ -1,8 +1,8 @@
-"""Tubo 土伯, the guard of the gate of the underworld: the process that starts, watches and ends processes on its machine.
+"""Tubo 土伯, the guard of the gate of the underworld: the agent that starts, watches and ends processes.
 
-This is the thin part around the core (:mod:`.tubo`). It starts from the machine's process table, registers with each new
-FuxiMaster, and carries out what the core decides. It tells the FuxiMaster and the application masters what has become of
-processes: all changes of one instant in one message, sent until it is answered.
+This is the thin driver around the core (:mod:`.tubo`). It starts from the machine's process table, registers with each
+new FuxiMaster, and executes the core's decisions. It reports process state changes to the FuxiMaster and the application
+masters: all changes of one instant in one message, retried until it is answered.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ class TuboServer:
         self._wake: Timer | None = None
         self._wakes_ns = 0
         self._pangu: PanguClient | None = None
-        # Applications whose masters are to be told of ended workers.
+        # Applications whose masters are to be notified of ended workers.
         self._telling: dict[str, AppHere] = {}
         self._health = 100
         self.core = Tubo(machine.name, self._incarnation, parts.capacity_of(machine), self.table, config.tubo)
@@ -118,7 +118,7 @@ class TuboServer:
         serve(StopWorkers, self._order(lambda core, message, now: core.stop_workers(message, now)), BE_HEARD_BY_TUBO)
 
     def _adopt(self) -> None:
-        """Go on with the processes that are there: started, starting or ending."""
+        """Adopt the existing processes: running, starting or ending."""
         now_ns = self._sim.now
         there = self.table.processes()
         for process in there:
@@ -152,11 +152,10 @@ class TuboServer:
             self._pangu = self._parts.pangu(self.process.owner, self.machine, name)
         return self._pangu
 
-    # Orders
+    # Commands
 
     def _when_known(self, order: Callable[[IncomingCall], None]) -> Callable[[IncomingCall], None]:
-        """Refuse an order during a registration: the Hello on its way does not mention it, so the answer would undo
-        it."""
+        """Reject a command during registration: the Hello in flight omits it, so the answer would undo it."""
 
         def ordered(call: IncomingCall) -> None:
             if self._registration.known_to:
@@ -193,7 +192,7 @@ class TuboServer:
             for worker in order.workers:
                 self._sim.emit(WorkerOrdered(self.machine.name, order.app, worker, isinstance(order, StopWorkers)))
 
-    # What the core decides
+    # Effects of the core
 
     def _run(self, effects: list[Effect]) -> None:
         for effect in effects:
@@ -288,7 +287,7 @@ class TuboServer:
         return self.core.hello(*self._disks())
 
     def registered(self, reply: Welcome) -> int:
-        """A FuxiMaster has taken the machine in."""
+        """A FuxiMaster has registered the machine."""
         if reply.epoch < self.table.epoch:
             return 0
         self._run(self.core.welcome(reply, self._sim.now))
@@ -299,7 +298,7 @@ class TuboServer:
         return Beat(self.machine.name, self._incarnation, self.core.health(*self._disks()))
 
     def epoch_in(self, reply: Heard) -> int:
-        """The FuxiMaster's epoch, or 0 if it asks for a new registration."""
+        """The FuxiMaster's epoch, or 0 if it requests a new registration."""
         return 0 if reply.resync else reply.epoch
 
     # Reports
@@ -330,7 +329,7 @@ class TuboServer:
         self._report()
 
     def _look_at_health(self) -> None:
-        """A score that has changed is told at once: beats may be elided."""
+        """Report a changed health score at once, since heartbeats may be elided."""
         score = self.core.health(*self._disks())
         if score < self._config.disable.health <= self._health:
             self.process.later(self._config.disable.back_after, self._forget_launches)
@@ -339,13 +338,13 @@ class TuboServer:
             self._registration.beat()
 
     def _forget_launches(self) -> None:
-        """The machine may be disabled for its launches, and then has no new ones by which its score could recover."""
+        """Reset the launch history: a disabled machine has no new launches by which its score could recover."""
         self.core.forget_launches()
         self._look_at_health()
 
     @property
     def news(self) -> Outgoing | None:
-        """The news that it still has to report to the FuxiMaster, while it lives."""
+        """The updates that it still has to report to the FuxiMaster; None while it is dead."""
         return self.core.news if self.process.alive else None
 
     @property

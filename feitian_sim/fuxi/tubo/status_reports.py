@@ -24,7 +24,7 @@ class Outgoing:
         self.under_way: News | None = None
 
     def begin(self, epoch: int) -> None:
-        """There is another FuxiMaster: numbers begin anew."""
+        """Restart the sequence numbers for a new FuxiMaster."""
         self._epoch, self.seq = epoch, 0
         self.under_way = None
 

@@ -1,8 +1,8 @@
-"""The Tubo's core: what runs on one machine, and what follows from each order. Pure.
+"""The Tubo's core: what runs on one machine, and the effects of each command. Pure.
 
-It updates the machine's :class:`~feitian_sim.fuxi.process_table.ProcessTable`: what the FuxiMaster allows and takes
-back, and which workers an application requests. What then becomes of each process is decided in the lower half
-(:mod:`.processes`). Orders of a FuxiMaster or an application master that has a successor are refused.
+It updates the machine's :class:`~feitian_sim.fuxi.process_table.ProcessTable`: what the FuxiMaster allows and revokes,
+and which workers an application requests. The life cycle of each process is then handled in the lower half
+(:mod:`.processes`). Commands of a FuxiMaster or an application master that has a successor are rejected.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ class Tubo(Processes):
         )
 
     def forget_launches(self) -> None:
-        """Let the launches so far count no more in the health score."""
+        """Exclude the launches so far from the health score."""
         self._launches.forget()
 
     def health(self, working_disks: int, disks: int) -> int:
@@ -71,7 +71,7 @@ class Tubo(Processes):
                 for unit in app.units.values():
                     while unit.waiting:
                         self._not_allowed(unit.waiting.popleft())
-        # An allowance that was sent before this machine was lost may still be on its way.
+        # An allowance that was sent before this machine was lost may still be in flight.
         table.heard = max(table.heard, message.settled)
         known = dict.fromkeys(message.known)
         for name in self._said:
@@ -81,8 +81,7 @@ class Tubo(Processes):
         return self._take()
 
     def allow(self, message: Allow, now_ns: int) -> tuple[Heard, list[Effect]]:
-        """Take changed allowances. ``resync`` in the answer: the FuxiMaster is not known here, or a message is
-        missing."""
+        """Apply changed allowances. ``resync`` in the answer: the FuxiMaster is unknown here, or a message is missing."""
         table = self.table
         if message.epoch < table.epoch or (message.epoch == table.epoch and message.seq <= table.heard):
             return Heard(table.epoch), []
@@ -159,7 +158,7 @@ class Tubo(Processes):
     # Applications' masters
 
     def start_workers(self, message: StartWorkers, now_ns: int) -> tuple[Heard | str, list[Effect]]:
-        """Start workers as soon as they are allowed. A text in the answer is the reason why not."""
+        """Start workers as soon as they are allowed. A string as the answer is the reason for a rejection."""
         app = self.table.app(message.app)
         refused = self._refused(app, message.attempt)
         if refused:
@@ -187,7 +186,7 @@ class Tubo(Processes):
         for number in message.workers:
             worker = app.workers.get(number)
             if worker is None:
-                # The order to start it may still be on its way; then it comes too late.
+                # The start command may still be in flight; it is then ignored.
                 app.past[number] = None
             elif worker.state == WAITING:
                 self._end_process(worker, "stopped")

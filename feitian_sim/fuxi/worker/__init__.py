@@ -1,1 +1,1 @@
-"""A worker: the process that carries out the work of one application on one machine."""
+"""A worker: the process that executes the work of one application on one machine."""

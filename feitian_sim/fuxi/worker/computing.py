@@ -1,11 +1,10 @@
-"""The computing time of a machine's workers.
+"""The compute time of a machine's workers.
 
-A computation takes its time on a healthy machine, multiplied by this machine's pace. When the pace changes, the
-remaining time is stretched or shortened from that instant on.
+A computation takes its time on a healthy machine, multiplied by this machine's slowdown factor. When the factor changes,
+the remaining time is stretched or shortened from that instant on.
 
-A worker that computes keeps all of its cores busy, whatever the number of its threads that compute. The machine's power
-follows that, and the energy is charged to the worker's application: so many cores' part of what the machine draws when
-all of it is busy.
+A computing worker keeps all of its cores busy, however many of its threads compute. The machine's power follows that, and
+the energy is charged to the worker's application: its cores' share of the machine's power at full load.
 """
 
 from __future__ import annotations
@@ -21,9 +20,9 @@ from feitian_sim.kernel import Owner
 
 
 class _Computation:
-    """A computation that is under way; ``left_ns`` is the rest of it at ``since_ns``, on a healthy machine.
+    """A computation in progress; ``left_ns`` is its remaining time at ``since_ns``, on a healthy machine.
 
-    ``parts``: how many times it was begun or went on at another pace.
+    ``parts``: how many times it was started or rescheduled at another speed.
     """
 
     __slots__ = ("args", "left_ns", "parts", "since_ns", "then")
@@ -37,7 +36,7 @@ class _Computation:
 
 
 class WorkerCores:
-    """The cores of one worker, with its computations under way."""
+    """The cores of one worker, with its computations in progress."""
 
     __slots__ = ("_account", "_app", "_computing", "_millicores", "_owner", "_pace", "_sim", "_under_way", "_work")
 
@@ -74,7 +73,7 @@ class WorkerCores:
             return
         del self._under_way[one]
         one.then(*one.args)
-        # Not before, since it may have begun its next work.
+        # Only after the callback, which may have started the next work.
         if not self._under_way:
             self.rest()
 
@@ -87,7 +86,7 @@ class WorkerCores:
             self._work = 0
 
     def change_pace(self, pace: float) -> None:
-        """Go on with the computations at another pace."""
+        """Continue the computations with another slowdown factor."""
         before, self._pace = self._pace, pace
         for one in self._under_way:
             done_ns = self._sim.now - one.since_ns
@@ -113,7 +112,7 @@ class Computing:
         self._workers: dict[WorkerCores, None] = {}
 
     def restart(self) -> None:
-        """The runtime has begun an incarnation, whose pace may be another. All earlier workers are dead."""
+        """The runtime has restarted, possibly with another slowdown factor. All earlier workers are dead."""
         self.pace = self._pace_now()
 
     def cores_of(self, worker: WorkerProcess, owner: Owner) -> WorkerCores:

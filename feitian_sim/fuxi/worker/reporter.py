@@ -1,6 +1,6 @@
-"""The reporter of one application's workers on a machine: it tells their master which are ready, and what has ended.
+"""The reporter of one application's workers on a machine: sends ready workers and results to their master.
 
-One report is under way at a time; what comes up meanwhile goes together in the next one. A report is sent again until it
+One report is in flight at a time; updates that arrive meanwhile are batched into the next. A report is retried until it
 is answered. The answer may contain the workers' next work.
 """
 
@@ -31,17 +31,17 @@ class Reporter:
         self.app = app
         self._config = config
         self._take = take
-        #: Where it reports to.
+        #: The address that it reports to.
         self.address = app.address
         self._ready: list[WorkerProcess] = []
         self._results: list[Result] = []
         self._unbegun: list[tuple[int, Any]] = []
-        # The report that is under way or will be sent again.
+        # The report that is in flight or will be retried.
         self._under_way: WorkersReady | Results | None = None
         self._is_stopped = False
 
     def stop(self) -> None:
-        """Report nothing more: another master has asked for everything."""
+        """Stop reporting: a new master has queried the full state."""
         self._is_stopped = True
 
     def ready(self, worker: WorkerProcess) -> None:
@@ -51,14 +51,14 @@ class Reporter:
             self._report()
 
     def ended(self, results: Iterable[Result], unbegun: Iterable[tuple[int, Any]] = ()) -> None:
-        """A worker's work has ended; ``unbegun``: (worker, piece) of what it hands back."""
+        """A worker's work has ended; ``unbegun``: (worker, piece) of unstarted work that it hands back."""
         self._results += results
         self._unbegun += unbegun
         if self._under_way is None:
             self._report()
 
     def _report(self) -> None:
-        """Report what the master has not been told: results first, then the ready workers of one unit."""
+        """Send the pending updates: results first, then the ready workers of one unit."""
         name, machine = self.app.name, self._endpoint.machine.name
         if self._results or self._unbegun:
             results, self._results = tuple(self._results), []

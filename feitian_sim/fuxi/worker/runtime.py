@@ -1,11 +1,11 @@
 """The worker runtime of a machine: the process through which its workers talk to their application masters.
 
 A worker does one piece of work after another; further pieces wait. It keeps each result until its application master
-allows it to forget it. The application's reporter (:mod:`.reporter`) tells the master about workers and results. A new
-master asks for the state of the workers, and gets running pieces and kept results.
+allows it to forget it. The application's reporter (:mod:`.reporter`) notifies the master of workers and results. A new
+master queries the state of the workers, and gets running pieces and kept results.
 
-The workers' code runs in this process, so killing it kills the machine's workers. It has one endpoint for all workers:
-a pair of machines shares one connection and one signature, however many workers there are.
+The workers' code runs in this process, so killing it kills the machine's workers. It has one endpoint for all workers: a
+pair of machines shares one connection and one signature, however many workers there are.
 """
 
 from __future__ import annotations
@@ -109,7 +109,7 @@ class WorkerRuntime:
     # From the Tubo
 
     def ready(self, worker: WorkerProcess) -> None:
-        """A worker is up: tell its application master."""
+        """A worker is up: notify its application master."""
         if self.daemon.alive and worker.queue:
             # It has work already. Its result will show that the worker is ready.
             self._begin_next(worker)
@@ -193,7 +193,7 @@ class WorkerRuntime:
             self._begin_next(worker)
 
     def _end_batch(self, worker: WorkerProcess) -> None:
-        """Report a batch that is done, has failed, is recalled or has taken too long; hand back what has not begun."""
+        """Report a batch that is done, has failed, is recalled or has timed out; hand back unstarted work."""
         if worker.batch is not None:
             worker.batch.cancel()
             worker.batch = None

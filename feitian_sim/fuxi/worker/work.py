@@ -50,7 +50,7 @@ class WorkContext(Protocol):
 
     @property
     def master(self) -> str:
-        """The address of the application's master that has spoken last on this machine."""
+        """The address of the application master that last contacted this machine."""
         ...
 
     @property
@@ -87,5 +87,5 @@ class Work(Protocol):
         ...
 
     def start(self, context: WorkContext, done: Done) -> None:
-        """Begin. Call ``done`` once, now or later; everything that is started meanwhile belongs to ``context.owner``."""
+        """Start the work, and call ``done`` once, now or later. All that it starts belongs to ``context.owner``."""
         ...

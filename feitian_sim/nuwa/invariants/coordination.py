@@ -263,7 +263,7 @@ class NoticeBeforeEffect(Invariant):
 
 
 class FencedExclusion(Invariant):
-    """NW11: judged at the resource that the lock guards."""
+    """NW11: fenced mutual exclusion, checked at the resource that the lock guards."""
 
     id = "NW11"
     name = "nuwa.lock-fencing"
@@ -363,7 +363,7 @@ _OF_NO_EFFECT = ("bad-request", "session-expired")
 class CommandsOnce(Invariant):
     """NW12: a client's command, identified by session and number, takes effect at most once.
 
-    Judged by its answers: a second effect shows as another version, another name or "exists". NW8 and NW13 judge that it
+    Checked on its answers: a second effect shows as another version, another name or "exists". NW8 and NW13 check that it
     has no other effects.
     """
 

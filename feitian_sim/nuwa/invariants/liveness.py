@@ -16,12 +16,12 @@ if TYPE_CHECKING:
     from feitian_sim.nuwa import facts
     from feitian_sim.replog import facts as replog_facts
 
-#: The most elections of a group that are accepted after the bound.
+#: Maximum number of elections per group accepted after the bound.
 _ELECTIONS = 2
 
 
 class NodesAreServedAgain(AnsweredAgain):
-    """NW15, judged by the histories of clients."""
+    """NW15, checked on the histories of clients."""
 
     id = "NW15"
     name = "nuwa.available"
@@ -55,11 +55,11 @@ class OneLeaderStays(Invariant):
             self.evaluated += 1
 
     def settled(self, now_ns: int) -> bool:
-        """The leaders have been stable for a while: a member that deposes others would have stood for election by now."""
+        """Whether the leaders have been stable for a while: a disruptive member would have campaigned by now."""
         return now_ns - self._last_ns >= self._quiet_ns
 
     def at_end(self, now_ns: int) -> None:
-        """A leader that stayed counts as judged."""
+        """A stable leader counts as one evaluation."""
         self.evaluated += self.settled(now_ns)
 
     @on("dayu.process_stopped")
@@ -112,7 +112,7 @@ class SilentSessionsEnd(Invariant):
         return not any(session in self._tree.model.sessions for session in self._lost)
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the lost sessions."""
+        """Check the lost sessions."""
         model = self._tree.model
         for session, lost_ns in self._lost.items():
             if session not in self._timeouts:
@@ -158,7 +158,7 @@ class NoticesArrive(Invariant):
 
     @on("nuwa.watch_set")
     def _set(self, now_ns: int, fact: facts.WatchSet) -> None:
-        # A server outside the core may never hear anything again.
+        # A server outside the core may never receive anything again.
         _, is_server, machine = fact.owner.partition("@")
         if fact.what == "node" and (not is_server or machine in self._core):
             self._waiting[fact.owner, fact.number] = fact
@@ -187,7 +187,7 @@ class NoticesArrive(Invariant):
 
     @on("nuwa.session_opened")
     def _opened(self, now_ns: int, fact: facts.SessionOpened) -> None:
-        """A restarted client has the same name and numbers its watches anew."""
+        """A restarted client has the same name and restarts its watch numbering."""
         self._forget(fact.owner, fact.session)
 
     @on("hardware.process_ended")
@@ -227,7 +227,7 @@ class NoticesArrive(Invariant):
         return session > 0 and session not in self._tree.model.sessions
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the notifications that are due."""
+        """Check the notifications that are due."""
         for watch, since, changed in self._owed():
             due_ns = max(self._times.get(changed, 0), self._healed_ns) + self._bound_ns
             if due_ns <= now_ns and not self._recoverable.why_not():

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class ChangesOfMembersEnd(Invariant):
-    """NW14L: an ordered change of members ends, unless its newcomer is outside the core or has lost its disk."""
+    """NW14L: a requested membership change ends, unless the new server is outside the core or lost its disk."""
 
     id = "NW14L"
     name = "replog.membership-changes-finish"
@@ -50,7 +50,7 @@ class ChangesOfMembersEnd(Invariant):
         return self._open is None
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the change that is in progress."""
+        """Check the change that is in progress."""
         if self._open is None or self._recoverable.why_not():
             return
         begun_ns, change = self._open

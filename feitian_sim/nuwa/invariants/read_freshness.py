@@ -1,4 +1,4 @@
-"""Invariants of fresh reads, judged by the slots of the answers and by the leaders that allow the reads.
+"""Invariants of fresh reads, checked on the slots of the answers and on the leaders that allow the reads.
 
 A history of values shows a stale read only if that file had changed. The slot of the answer shows it after any write. The
 ballot of the leader shows it even if nothing was written: another leader was elected by then.
@@ -21,7 +21,7 @@ _WRITES = ("create", "put", "delete", "multi")
 
 
 class FreshReadsAreFresh(Invariant):
-    """NW6a: a fresh read sees every write that was acknowledged before it began."""
+    """NW6a: a fresh read sees every write that was acknowledged before it started."""
 
     id = "NW6a"
     name = "nuwa.no-stale-reads"

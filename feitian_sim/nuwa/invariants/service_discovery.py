@@ -1,6 +1,6 @@
-"""Invariants of service discovery: the name of a service soon leads to its living servers and no others.
+"""Invariants of service discovery: the name of a service soon resolves to its live servers and no others.
 
-The load that runs the servers reports each from its registration to its end. What a machine knows of a name is what its
+The load that runs the servers reports each from its registration to its end. A machine's view of a name is what its
 resolver has read.
 """
 
@@ -17,7 +17,7 @@ from feitian_sim.checking.liveness import Recoverable
 if TYPE_CHECKING:
     from feitian_sim.nuwa import facts
 
-#: The least calls per server from which the spread is judged.
+#: Minimum calls per server for the load distribution to be checked.
 _ENOUGH = 10
 #: The spread is uneven if a server has less than the mean over this factor, or more than the mean times it.
 _TOLERANCE = 3
@@ -48,7 +48,7 @@ class _Called(Protocol):
 
 @dataclass(slots=True)
 class Server:
-    """When a server registered and when it ended; -1: it lives."""
+    """When a server registered and when it ended; -1 while it is alive."""
 
     since_ns: int
     over_ns: int = -1
@@ -99,7 +99,7 @@ class NobodyDeadIsListed(_Names):
     remedy = "give the rpc load servers that are found by a nuwa:// name"
 
     def at_end(self, now_ns: int) -> None:
-        """Judge what each machine of the core knows."""
+        """Check the server lists of each machine of the core."""
         for (machine, service), addresses in self._known.items():
             if machine not in self._core:
                 continue
@@ -115,7 +115,7 @@ class NobodyDeadIsListed(_Names):
 
 
 class FoundAgain(_Names):
-    """KF7: living servers are found and share the load."""
+    """KF7: live servers are discovered and share the load."""
 
     id = "KF7"
     name = "kuafu.discovery-recovers"
@@ -193,7 +193,7 @@ class FoundAgain(_Names):
     # All servers are found
 
     def _judge_listed(self, now_ns: int, service: str, address: str) -> None:
-        """Each machine that knows the name lists the server, if the server has lived for the bound."""
+        """Check that each machine that knows the name lists the server, if it has been up for the bound."""
         server = self._servers[service, address]
         due_ns = max(server.since_ns, self._healed_ns) + self._bound_ns
         if server.over_ns >= 0 or due_ns > now_ns or not self._in_core(address):
@@ -207,7 +207,7 @@ class FoundAgain(_Names):
                 self.broken(now_ns, f"{machine} does not list {address} under {service}, which has lived {lived_s:.1f} s")
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the living servers."""
+        """Check the live servers."""
         self._judge_spread(now_ns)
         for service, address in self._servers:
             self._judge_listed(now_ns, service, address)

@@ -65,7 +65,7 @@ class TreeModel:
         if fact.session not in self.sessions:
             return "session-expired", ""
         if (fact.session, fact.sequence) in self._given:
-            # A repeated command changes nothing. NW12 judges its answer.
+            # A repeated command changes nothing. NW12 checks its answer.
             return fact.error, fact.result
         answer = self._change(fact)
         self._given[fact.session, fact.sequence] = None

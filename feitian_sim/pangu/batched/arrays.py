@@ -17,7 +17,7 @@ Column = npt.NDArray[Any]
 PAGE = 256
 
 # States of a disk, each worse than the one before. The master counts the pieces on a silent server until it is declared
-# dead. The last state is that of the row behind all disks, which stands for no disk.
+# dead. The last state is that of the sentinel row after all disks, which means no disk.
 READABLE, SILENT, DEAD, GONE = 0, 1, 2, 3
 
 # The state of a group. Its low bits say where it waits: nowhere, in one of the queues 1 to QUEUES, or as below.
@@ -25,7 +25,7 @@ IDLE, QUEUES, PARKED, DELAYED, PLANNED, RUNNING = 0, 11, 12, 13, 14, 15
 PLACE_BITS = 15
 #: Its data cannot be read now, and is not lost.
 UNAVAILABLE = 16
-#: Lazy repair has begun on it, and goes on until it is whole.
+#: Lazy repair has started on it, and continues until it is complete.
 BEGUN = 32
 
 # Places in ``Table.counts``.
@@ -61,7 +61,7 @@ ALONE_NS, SLOWEST, SHARED_NS, BUSIEST = range(16, 20)
 COPY_COUNTS = 20
 # Values of ``SOURCE_RULE``.
 LEAST_BUSY, ANY_SOURCE, SAME_RACK = range(3)
-# In place of a ticket, for groups that keep theirs: they come back, or their delay may be over.
+# Passed instead of a ticket for groups that keep theirs: they are requeued, or their delay may be over.
 BACK, RIPE = -1, -2
 # Why ``loops.advance`` has stopped. It stops with the number of a lane when that needs another batch.
 REACHED, NO_ROOM = -1, -2
@@ -80,7 +80,7 @@ class Table(NamedTuple):
     tickets: Numbers
     #: For each piece of a local reconstruction code the mask of its local group; otherwise 0.
     local: Ints
-    #: Parities that make up for a loss anywhere in a group, and the number of the first; one element each.
+    #: The number of global parities, which cover a loss anywhere in a group, and the index of the first.
     spare: Ints
     #: Three zeros for three replicas, else empty. The compiler knows the length of a tuple, and unrolls the loops.
     replicas: tuple[int, ...]
@@ -116,7 +116,7 @@ class Copies(NamedTuple):
     limit_ns: Floats
     #: The batch of each lane, [lanes, rows, TARGET + CHOICES].
     planned: Ints
-    #: The running copies, [slots, COPY_COLUMNS], and the disks of their groups' pieces when they began, [slots, width].
+    #: The running copies, [slots, COPY_COLUMNS], and the disks of their groups' pieces at their start, [slots, width].
     running: Ints
     read_from: Numbers
     #: The links that each running copy takes; ``LINKS`` says how many.
@@ -128,7 +128,7 @@ class Copies(NamedTuple):
     returned: Numbers
     #: Ended copies, similar ones together if ``MERGES`` is set; no rows where they are not wanted.
     log: Ints
-    #: The time that each ticket stands for.
+    #: The time that each ticket represents.
     ticket_ns: Ints
     # By server; ``most`` and ``taken`` by lane too. The slots of repairs as a target are ``clones_in``.
     rack: Numbers

@@ -1,4 +1,4 @@
-"""The batched cell: follows the hardware, and tells the scheduler what the master would learn, when it would learn it.
+"""The batched cell: tracks the hardware, and notifies the scheduler of failures when the master would see them.
 
 A server is *serving* while its process runs and the network reaches it. Otherwise it is *silent*, and *dead* from the
 scan at which the explicit master would declare it so. All changes of one instant are settled together.
@@ -87,7 +87,7 @@ class BatchedCell:
         self._at_risk = False
         # Pieces that the master found missing, less those that came back with a dead server.
         self._reported_missing = 0
-        # Disks whose hardware says that they are empty, and the copies that had ended when they were last looked at.
+        # Disks that the hardware reports as empty, and the number of finished copies at their last check.
         self._empty = np.ones(len(self.disks), dtype=np.bool_)
         self._copied = -1
         self.daemons = self._hosted()
@@ -115,12 +115,12 @@ class BatchedCell:
         return daemons
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
-        """Have machines added, drained or decommissioned."""
+        """Request that machines be added, drained or decommissioned."""
         self._balancing.wake()
         self._has_gained |= action == "add"
         self._later(self.drains.order, machines, action)
 
-    # What the hardware knows of the space that is used
+    # Disk usage as reported to the hardware
 
     def _tell_filled(self) -> None:
         """Faults that damage data need to know which disks have some."""
@@ -248,7 +248,7 @@ class BatchedCell:
             self._report(server, "not on its disks any more", groups)
 
     def _report(self, server: int, cause: str, groups: Numbers) -> None:
-        """The master learns that these groups lack their pieces on a server."""
+        """The master learns that the pieces of these groups on a server are missing."""
         if len(groups):
             self._sim.emit(ReplicasLost(self.view.names[server], cause, len(groups)))
             self._reported_missing += len(groups)

@@ -21,7 +21,7 @@ from feitian_sim.pangu.config import ScrubConfig
 class ContentsOfDisk:
     """The contents of one disk, as its faults see them (the interface ``DiskContents``).
 
-    ``destroy(disk, group)`` is told of each damaged piece, and with None of the loss of the whole disk.
+    ``destroy(disk, group)`` is called for each damaged piece, and with None for the loss of the whole disk.
     """
 
     __slots__ = ("_destroy", "_disk", "_table")

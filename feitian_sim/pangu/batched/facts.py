@@ -17,7 +17,7 @@ class Placed(Fact):
 
 @fact("pangu.data_lost")
 class DataLost(Fact):
-    """So many chunks of data were lost for good at this instant, whether the master knows it or not."""
+    """This number of data chunks were permanently lost at this instant, whether the master knows it or not."""
 
     chunks: int
     size_bytes: int
@@ -25,7 +25,7 @@ class DataLost(Fact):
 
 @fact("pangu.move_batch")
 class MovedInBatch(Fact):
-    """So many pieces went to other servers; ``why`` is balance or drain. ``started_ns``: the start of the first."""
+    """A batch of pieces moved to other servers; ``why`` is balance or drain. ``started_ns``: the first start."""
 
     why: str
     moves: int
@@ -35,7 +35,7 @@ class MovedInBatch(Fact):
 
 @fact("pangu.health", canonical=False)
 class Health(Fact):
-    """Sampled: groups whose pieces can all be read, those that lack some for now or for good, and lost ones."""
+    """Sampled: groups that are fully readable, groups with unavailable or destroyed pieces, and lost groups."""
 
     healthy: int
     degraded: int
@@ -47,7 +47,7 @@ class Audit(Fact):
     """At the end: the bytes of pieces that were destroyed, rebuilt and are still gone.
 
     ``rebuilt_bytes`` took the place of destroyed pieces, ``replaced_bytes`` that of pieces on dead servers.
-    ``gone_bytes`` is counted anew over the whole table; ``miscounted``: groups by which that differs from running counts.
+    ``gone_bytes`` is recounted over the whole table; ``miscounted``: groups by which that differs from running counts.
     """
 
     destroyed_bytes: int

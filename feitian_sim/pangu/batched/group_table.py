@@ -19,7 +19,7 @@ from feitian_sim.pangu.batched import loops
 from feitian_sim.pangu.batched.arrays import Column, Ints, Numbers, Table
 from feitian_sim.pangu.redundancy import LocalReconstruction, Redundancy
 
-#: Groups that have lost a piece are sorted out when so many more are listed than degraded.
+#: The list of groups that have lost a piece is compacted when it has this many surplus entries.
 _SPARE_HITS = 1 << 16
 
 
@@ -182,7 +182,7 @@ class GroupTable:
         elif (down := len(self._holding_down())) >= self._fewest_fatal:
             servers = list(silent)
         else:
-            # So few servers take only groups with them that have lost a piece before.
+            # With this few servers down, only groups that have already lost a piece can become unavailable.
             if self.arrays.by_gone[self._fewest_fatal - down :].any():
                 loops.review(self.arrays, self._degraded())
             return
@@ -204,7 +204,7 @@ class GroupTable:
         return bool(self.arrays.by_gone[0] < len(self) or self._holding_down())
 
     def under_replicated_chunks(self) -> int:
-        """Chunks of data in such groups."""
+        """Data chunks in groups that have a piece that is gone or cannot be read now."""
         groups = np.unique(np.concatenate([self._degraded(), *map(self.on_server, self._holding_down())]))
         return int(np.count_nonzero(self.arrays.lengths[groups])) if self.scheme.is_code else len(groups)
 
@@ -217,7 +217,7 @@ class GroupTable:
         return lost + int(loops.count_unavailable_chunks(self.arrays, np.unique(groups)))
 
     def recount(self) -> Recount:
-        """Count anew in one pass over all groups, without the index and the counts that are kept."""
+        """Recount in one pass over all groups, without the index and the running counts."""
         return Recount(*map(int, loops.recount(self.arrays)))
 
 

@@ -1,4 +1,4 @@
-"""The layout with which a batched run begins: the dataset, placed by the policy block by block.
+"""The initial layout of a batched run: the dataset, placed by the policy block by block.
 
 Files are drawn and placed from the streams of the explicit model. A dataset of one block therefore lies on the same disks
 in both. Of the namespace only the number of files is kept.
@@ -89,7 +89,7 @@ def laid_out(sim: Simulation, datacenter: DataCenter, policy: PlacementPolicy, c
     prepare(sim, view, policy, scheme)
     files, chunks, lengths = _drawn(sim.stream("pangu.dataset"), config)
     table = GroupTable.empty(scheme, np.r_[0, np.cumsum(view.disks)].astype(np.int32), lengths)
-    # The table has its own, and the index is about to take gigabytes.
+    # The table has its own copy, and the index is about to take gigabytes.
     del lengths
     try:
         _place(table, datacenter, view.copy(), policy, sim.stream("pangu.placement", "dataset"))
@@ -112,7 +112,7 @@ def _drawn(stream: Stream, config: PanguConfig) -> tuple[int, int, Column]:
 
 
 def _file_sizes(stream: Stream, config: DatasetConfig) -> Iterator[Ints]:
-    """The sizes of the files in blocks; the last file is cut so that they add up to what was asked for."""
+    """The sizes of the files, block by block; the last file is cut so that they add up to the requested size."""
     missing = config.bytes
     while missing > 0:
         count = min(_BLOCK, int(missing / max(config.file_size.expected(), 1.0) * 1.05) + 16)

@@ -21,13 +21,13 @@ from feitian_sim.pangu.batched.arrays import Column, Copies, Floats, Ints, Numbe
 from feitian_sim.pangu.placement.disks import position as disk_position
 
 F = TypeVar("F", bound=Callable[..., Any])
-#: Planned copies that are looked at for one that can start, as in the explicit planner.
+#: Maximum number of planned copies scanned for one that can start, as in the explicit planner.
 _LOOK_AT_MOST = 64
-#: Copies share a row of the log if their recovery times differ by less than one part in so many.
+#: Copies share a row of the log if their recovery times differ by less than 1 / _LOG_PARTS.
 _LOG_PARTS = 100
-#: Rows of the log that are looked at for one that fits.
+#: Number of log rows scanned for one to merge with.
 _LOG_LOOK = 12
-#: Groups ahead of the present one whose rows are prefetched; about the misses that a core can have under way.
+#: Prefetch distance in groups; about the number of cache misses that a core can have in flight.
 _AHEAD = 32
 _LINE_BYTES = 64
 _STARTED, _BUSY, _RETURNED = range(3)
@@ -52,7 +52,7 @@ _copy_limits = _inlined(limits.copy_limits)
 
 
 def _prefetch(column: Any, row: int) -> None:
-    """Ask the processor for a row that is needed soon. It changes no result, and does nothing where not compiled."""
+    """Prefetch a row into the CPU cache. It changes no result, and does nothing where not compiled."""
 
 
 @intrinsic
@@ -392,9 +392,9 @@ def recount(t: Table) -> tuple[int, int, int, int, int]:
 def assign(t: Table, c: Copies, groups: Numbers, places: Column, ticket: int, rules: tuple[bool, int, int]) -> None:
     """Give each group its place in ``places``; IDLE where it needs no new entry.
 
-    ``ticket``: for those that do not wait yet; or BACK, or RIPE, which concerns delayed groups only. ``rules``:
-    whether the fewest pieces left go first, ``lazy_below`` of the configuration or 0, and the time after which a wait
-    must have begun to be still delayed.
+    ``ticket``: for groups that do not wait yet; or BACK, or RIPE, which concerns delayed groups only. ``rules``: whether
+    the fewest pieces left go first, ``lazy_below`` of the configuration or 0, and the time after which a wait must have
+    started to be still delayed.
     """
     by_priority, lazy_below, due_ns = rules
     for row in range(len(groups)):
@@ -472,7 +472,7 @@ def _is_busy(c: Copies, lane: int, server: int) -> bool:
 
 @_inlined
 def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
-    """The pieces from which a local reconstruction code rebuilds one; 0 if they are not there."""
+    """The pieces from which a local reconstruction code rebuilds a piece; 0 if they are unavailable."""
     if _is_local(t, piece, unreadable):
         return int(t.local[piece] & ~(1 << piece))
     if _margin(t, unreadable) < 0:
@@ -487,7 +487,7 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
 
 @_inlined
 def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free: int, wanted: int) -> int:
-    """So many of the ``free`` pieces by the rule for sources. Equally loaded servers take turns by group."""
+    """Choose ``wanted`` of the ``free`` pieces by the source rule. Equally loaded servers rotate by group."""
     servers, rule, sources = len(c.rack), c.counts[a.SOURCE_RULE], 0
     first_turn = int(group) % servers
     for _ in range(wanted):
@@ -510,7 +510,7 @@ def _best_sources(t: Table, c: Copies, lane: int, group: int, target: int, free:
 
 @_inlined
 def _next_piece(t: Table, group: int, lacking: int, unreadable: int) -> int:
-    """The piece to rebuild: one that its local group gives, one that is gone for good, the first."""
+    """The piece to rebuild. Preference: locally reconstructible, then permanently lost, then the first."""
     best, lowest = -1, 4
     for piece in range(_width(t)):
         if lacking >> piece & 1:
@@ -544,12 +544,12 @@ def _works(c: Copies, disk: int) -> bool:
 
 @_inlined
 def _carry(c: Copies, row: int, link: np.int32, size_bytes: int, alone_ns: int, limit: np.int64) -> int:
-    """Take a link for a copy that moves so many bytes over it, in ``alone_ns`` at its rate; returns how long it takes.
+    """Reserve a link for a copy that takes ``alone_ns`` at its own rate; returns its duration on the link.
 
-    It gets an equal share beside the others on the link, as far as they move bytes and are not being dispatched. It is
-    not through before the link has carried the bytes of all before it, so no link carries more than it can. The head of a
-    disk also positions once for each piece, as for a bulk transfer of the explicit model. ``limit``: what the link counts
-    as if it is the copy's slowest or busiest.
+    It gets an equal share with the other copies on the link, as far as they move bytes and are not being dispatched. It
+    does not finish before the link has carried the bytes of all earlier copies, so no link exceeds its capacity. The head
+    of a disk also positions once for each piece, as for a bulk transfer of the explicit model. ``limit``: the limit that
+    is recorded if this link is the copy's slowest or busiest.
     """
     if link < 0 or c.capacity[link] <= 0:
         return 0
@@ -702,7 +702,7 @@ def _free_target(c: Copies, lane: int, place: int) -> int:
 
 @_inlined
 def _prefetch_starts(t: Table, c: Copies, lane: int, place: int) -> None:
-    """Prefetch for later copies of a batch, in three steps: each step reads what the step before has asked for."""
+    """Prefetch for later copies of a batch, in three stages: each reads what the previous one prefetched."""
     if place + 12 >= c.lanes[lane, a.END]:
         return
     _prefetch(t.disks, c.planned[lane, place + 12, a.GROUP])

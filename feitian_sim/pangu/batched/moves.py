@@ -1,8 +1,8 @@
-"""Moves in batches: the operator's orders to add, drain and decommission servers, and the rebalancer's plans (P6).
+"""Moves in batches: the operator's add, drain and decommission commands, and the rebalancer's plans (P6).
 
-A drain goes in rounds over the pieces that its servers still hold. Groups that lack pieces or are being copied stay for
-a later round. The rebalancer is asked at its interval for as long as something changes. It plans move by move, as in the
-explicit model, so it costs far more for each piece than a repair or a drain.
+A drain works in rounds over the pieces that its servers still hold. Groups that have missing pieces or are being copied
+stay for a later round. The rebalancer is called at its interval for as long as something changes. It plans move by move,
+as in the explicit model, so it costs far more for each piece than a repair or a drain.
 """
 
 from __future__ import annotations
@@ -93,14 +93,14 @@ class Drains(_Lane):
                 self.roster.set(machine.index, "absent", 0)
         self._round: Timer | None = None
         self._pause_ns = config.retry_after
-        # Moves that had ended when the present round began, and servers that were told to be blocked.
+        # Moves that had ended when the present round started, and servers already reported as blocked.
         self._moved = 0
         self._blocked: dict[int, None] = {}
         scheduler.feeds[a.DRAIN] = self._feed
         scheduler.after_run.append(self._look)
 
     def order(self, machines: Sequence[Machine], action: Action) -> None:
-        """Carry out an order of the operator, while the scheduler is interrupted."""
+        """Execute a command of the operator, while the scheduler is interrupted."""
         sim, roster = self._sim, self.roster
         for machine in machines:
             server = machine.index
@@ -129,7 +129,7 @@ class Drains(_Lane):
         held = [self._table.on_server(server) for server in servers]
         moves = np.full((sum(map(len, held)), 3), -1)
         if held:
-            # Each drain begins one move before any begins a second.
+            # Each drain starts one move before any starts a second.
             turns = np.argsort(np.concatenate([np.arange(len(groups)) for groups in held]), kind="stable")
             moves[:, 0], moves[:, 1] = np.concatenate(held)[turns], np.repeat(servers, list(map(len, held)))[turns]
         self._wait(moves)
@@ -153,7 +153,7 @@ class Drains(_Lane):
         self._begin(moves[fits, 0], choices, found[fits, 2])
 
     def _look(self) -> None:
-        """When a round is over, end the drains of empty servers, and begin another round for the others."""
+        """When a round is over, end the drains of empty servers, and start another round for the others."""
         if not self.roster.leaving() or not self.is_idle or (self._round is not None and self._round.active):
             return
         held, time_ns = self._table.by_server(self._table.arrays.held), self._scheduler.clock_ns
@@ -183,7 +183,7 @@ class Drains(_Lane):
 
 
 class Balancing(_Lane):
-    """Asks the rebalancer for moves and hands them to the scheduler."""
+    """Requests moves from the rebalancer and passes them to the scheduler."""
 
     def __init__(
         self,
@@ -204,7 +204,7 @@ class Balancing(_Lane):
         self.wake()
 
     def wake(self) -> None:
-        """Something has changed: ask the rebalancer at the end of the present interval."""
+        """After a change, schedule a call of the rebalancer for the end of the present interval."""
         if self._rebalancer.active and (self._timer is None or not self._timer.active):
             interval_ns = self._rebalancer.interval
             due_ns = (self._scheduler.clock_ns // interval_ns + 1) * interval_ns

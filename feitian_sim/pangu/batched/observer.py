@@ -34,7 +34,7 @@ def publish_copies(sim: Simulation, log: Ints) -> None:
 
 
 class Observer:
-    """Observer of one cell with so many chunks of data."""
+    """Observer of one cell with ``chunks`` data chunks."""
 
     def __init__(self, sim: Simulation, cell: BatchedCell, chunks: int) -> None:
         self._sim = sim

@@ -1,9 +1,9 @@
-"""The scheduler of copies: the queues of repairs, the batches that are taken from them, and the look ahead.
+"""The scheduler of copies: the queues of repairs, the batches that are taken from them, and the lookahead.
 
-Groups wait in queues by the losses that they still survive, the fewest first (or in one queue, first come). A batch gets
-its targets in one step. The compiled loop then starts and ends its copies one by one. Nothing can change before the next
-event of the simulation, so the loop runs ahead up to that event, and the facts of its copies are published later, each at
-its time. Before any change of the cluster the copies that have not started go back to their queues.
+Groups wait in queues by the number of further losses that they survive, the fewest first (or in one FIFO queue). A batch
+gets its targets in one step. The compiled loop then starts and ends its copies one by one. Nothing can change before the
+next event of the simulation, so the loop runs ahead up to that event, and the facts of its copies are published later,
+each at its time. Before any change of the cluster the copies that have not started go back to their queues.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.pangu.config import RepairConfig
 from feitian_sim.pangu.master.moves import Limits
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 
-#: Copies in a batch: many, since choosing targets has a cost for each server; few enough for the processor's cache.
+#: Copies in a batch: many, since choosing targets has a cost for each server; few enough for the CPU cache.
 BATCH = 1 << 14
 _LOG_ROWS = 1 << 12
 _NEVER_NS = (1 << 63) - 1
@@ -131,11 +131,11 @@ class Scheduler:
             self._queue(groups, a.BACK, at_front=True)
 
     def add(self, groups: Numbers) -> None:
-        """Queue groups that may lack pieces, unless they are being copied. Only after :meth:`interrupt`."""
+        """Queue groups that may have missing pieces, unless they are being copied. Only after :meth:`interrupt`."""
         self._queue(groups, self.ticket())
 
     def ticket(self) -> int:
-        """A ticket that stands for the present time."""
+        """A ticket that represents the present time."""
         counts = self.copies.counts
         self._make_room()
         self.copies.ticket_ns[counts[a.TICKETS]] = self.clock_ns
@@ -143,7 +143,7 @@ class Scheduler:
         return int(counts[a.TICKETS]) - 1
 
     def resume(self, *, has_gained: bool = False) -> None:
-        """After a change of the cluster: go on. ``has_gained``: parked groups may find a server or a disk now."""
+        """Resume after a change of the cluster. ``has_gained``: parked groups may find a server or a disk now."""
         copies, config = self.copies, self._config
         if has_gained:
             self._parked += self._blocked
@@ -180,7 +180,7 @@ class Scheduler:
                 self._queues[place - 1].append(some)
 
     def _ripen(self, groups: Numbers) -> None:
-        """The delay of some groups is over, unless they have begun to wait anew."""
+        """The delay of some groups is over, unless their wait has restarted."""
         self.interrupt()
         self._queue(groups, a.RIPE)
         self.resume()
@@ -204,7 +204,7 @@ class Scheduler:
             self._queue(groups, a.BACK, at_front=True)
 
     def _try_again(self) -> None:
-        """Not every gain is announced: a disk that hung works again. The pause doubles, so that a year costs little."""
+        """Retry parked groups, since a hung disk recovers unannounced. The backoff doubles, so a year costs little."""
         self._pause_ns = min(2 * self._pause_ns, max(DAY, self._config.retry_after))
         self.interrupt()
         self._unpark()
@@ -283,7 +283,7 @@ class Scheduler:
         return lacking
 
     def plan(self, lane: int, groups: Numbers, targets: Ints, pieces: Ints | int) -> None:
-        """Add at most :data:`BATCH` copies to a lane that has asked for more. Their groups are marked as planned.
+        """Add at most :data:`BATCH` copies to a lane that has requested more. Their groups are marked as planned.
 
         ``targets``: [n, CHOICES], or [n, 1] where there is no choice.
         """
@@ -435,7 +435,7 @@ def _links(disk: Disk) -> tuple[int, int, int]:
 
 
 def _is_network_ample(copies: Copies) -> bool:
-    """Whether no card or uplink is full even if every slot is in use; where a core has a limit, it may be."""
+    """Whether no NIC or uplink saturates even with every slot in use; False if the core has a limit."""
     most = (copies.most * copies.lanes[:, [a.RATE_BPS]]).sum(axis=0) / 8
     by_rack = np.bincount(copies.rack, weights=most, minlength=len(copies.rack_links))
     fit = [most <= copies.capacity[copies.card_links[:, 0]], by_rack <= copies.capacity[copies.rack_links[:, 0, 0]]]

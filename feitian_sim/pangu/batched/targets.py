@@ -1,7 +1,8 @@
 """Targets of repairs and moves, for a batch of groups in one step, by the rules of the explicit planner.
 
 The rules are ``pangu.repair.target`` and ``pangu.repair.spread`` (:mod:`feitian_sim.pangu.master.repair`). A policy that
-has no vectorised form of its rule or of its draw is asked group by group, which is as right and a hundred times slower.
+has no vectorised form of its rule or of its draw is called group by group, which is equally correct and a hundred times
+slower.
 """
 
 from __future__ import annotations
@@ -18,9 +19,9 @@ from feitian_sim.pangu.placement.bulk import not_taken
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, PlacementPolicy, chosen, is_vectorised, obeying
 
-#: Proposals for a group before the policy is asked to draw.
+#: Proposals for a group before falling back to the policy's own draw.
 _TRIES = 24
-#: Of these, so many exchange the refused servers among the groups, which keeps the clones even.
+#: This many of the tries swap the rejected servers among the groups, which keeps the clones even.
 _EXCHANGES = 6
 
 
@@ -71,11 +72,11 @@ class Targets:
         return self.with_stand_ins(holders, targets, slots, is_near=is_near)
 
     def with_stand_ins(self, holders: Ints, targets: Ints, slots: int, *, is_near: bool = False) -> Ints:
-        """The targets and others that may take their place: int64[n, CHOICES], -1 for none.
+        """The targets and their alternatives: int64[n, CHOICES], -1 for none.
 
-        The explicit planner chooses among the servers with a free slot. So where a target is likely to have none when
-        its turn comes, others are drawn to stand in for it. ``slots``: copies that run at once.
-        ``is_near``: they are on the rack of a holder, where the policy allows it.
+        The explicit planner chooses among the servers with a free slot. So where a target is likely to have none when its
+        turn comes, alternatives are drawn. ``slots``: copies that run at once. ``is_near``: they are on the rack of a
+        holder, where the policy allows it.
         """
         choices = np.full((len(holders), CHOICES), -1)
         choices[:, 0] = targets
@@ -108,12 +109,12 @@ class Targets:
         targets = np.full(len(holders), -1)
         if len(free) and holders.shape[1] and is_vectorised(policy, "repair_many", "place", "next_server"):
             targets = policy.repair_many(view, free, holders, self._stream)
-        # The clones just before will still run, and servers that they fill are passed over as long as there are others.
+        # The most recent clones will still be running, so servers that they saturate are skipped if there are others.
         recent: deque[int] = deque()
         taken = np.zeros(view.count, dtype=np.int64)
         rows = np.flatnonzero(targets < 0)
         if len(free) <= holders.shape[1]:
-            # The policy is not asked about groups that are on every free server already.
+            # The policy is not called for groups that are on every free server already.
             rows = rows[np.isin(holders[rows], free).sum(axis=1) < len(free)]
         for row in rows.tolist() if len(free) else ():
             busy = np.flatnonzero(taken >= self._most_clones).tolist()
@@ -137,10 +138,10 @@ class Targets:
         return int(target)
 
     def _try(self, holders: Ints, targets: Ints, propose: Callable[[int, Ints, Ints], Ints]) -> None:
-        """Fill in ``targets`` with proposals that obey the policy: ``propose(attempt, rows, servers refused last)``."""
+        """Fill in ``targets`` with proposals that obey the policy: ``propose(attempt, rows, last rejected)``."""
         rows, refused, in_vain = np.flatnonzero(targets < 0), targets[:0], 0
         for attempt in range(_TRIES):
-            # A rule that refuses hundreds of proposals in a row cannot be kept by chance.
+            # A rule that rejects hundreds of proposals in a row cannot be satisfied by chance.
             if not len(rows) or in_vain > 256:
                 break
             proposed, beside = propose(attempt, rows, refused), holders[rows]
@@ -179,7 +180,7 @@ class Targets:
         return drawn
 
     def _near(self, free: Ints, holders: Ints) -> Callable[[int, Ints, Ints], Ints]:
-        """Proposes any server on the rack of a holder; the holder itself, which is refused, where the rack has none."""
+        """Proposes any server on the rack of a holder; if the rack has none, the holder itself, which is rejected."""
         rack = self._view.rack
         by_rack = free[np.argsort(rack[free], kind="stable")]
 

@@ -1,14 +1,13 @@
-"""Replicas of random access files at one chunk server: reads, writes and flushes of blocks, and copies to new replicas.
+"""Replicas of random access files at one chunk server: block reads, writes, flushes, and copies.
 
 A write goes to a journal on the replica's disk, whose cache accepts it at once while it has room. Then it is
 acknowledged, and can be read. A flush syncs the disk. Then the blocks are durable and join the replica's table. Nothing
-is overwritten in place, so a crash leaves each block as it was before a write or after it, never half of one: of a torn
-record in the journal nothing is kept. Approximation: the space of overwritten blocks is free at once, and to collect it
-costs nothing.
+is overwritten in place, so block writes are atomic across a crash: a torn record in the journal is discarded.
+Approximation: the space of overwritten blocks is free at once, and garbage collection costs nothing.
 
 The replica serves clients that have its version, and only in the process that took that version from the master. After a
-restart it may lack writes that were not flushed. So it waits until the master opens it again, and the client, which
-remembers these writes, sends them again.
+restart, unflushed writes may be missing. So it waits until the master opens it again, and the client, which buffers these
+writes, resends them.
 """
 
 from __future__ import annotations
@@ -47,7 +46,7 @@ from feitian_sim.pangu.trace_facts import ReadWithoutDisk, ReplicaServed
 from feitian_sim.runtime.fencing import Fence
 
 _JOURNAL = "pangu.blocks"
-#: A copy may take this many times as long as its rate would need before its source is given up.
+#: Timeout of a copy, as a multiple of its duration at its rate.
 _PATIENCE = 10
 
 
@@ -136,7 +135,7 @@ class BlockReplicas:
             self._commits.write(disk, 0, self._take_version, call, disk)
 
     def _is_late(self, call: IncomingCall) -> bool:
-        """Whether an order to open a replica has come late, or a second time; then it is answered here."""
+        """Whether a command to open a replica is late or a duplicate; if so, it is answered here."""
         order: OpenReplica = call.message
         known, replica = self._open.get(order.chunk), self._keeper.store.get(order.chunk)
         newest = max(0 if known is None else known.version, 0 if replica is None else replica.version)
@@ -161,7 +160,7 @@ class BlockReplicas:
             return
         if order.make:
             try:
-                # Choose again: all orders that waited for this sync saw the same emptiest disk.
+                # Choose again: all commands that waited for this sync saw the same emptiest disk.
                 disk = self._disk_for(order)
                 if not self._settle(disk):
                     return
@@ -201,7 +200,7 @@ class BlockReplicas:
     # Clients
 
     def _served(self, call: IncomingCall) -> _OpenReplica | None:
-        """The replica that a client asks for; None when the request was refused."""
+        """The replica that a client requests; None when the request was rejected."""
         request = call.message
         found = self._open.get(request.chunk)
         if found is None or found.version != request.version:
@@ -315,7 +314,7 @@ class BlockReplicas:
         """Move the durable records of a disk's journal to the tables. False when the process stops."""
         journal = disk.journal(_JOURNAL)
         if disk not in self._recovered:
-            # What a crash has torn, and all after it, was in no flush that was acknowledged.
+            # A record torn by a crash, and all after it, were in no acknowledged flush.
             journal.truncate()
             self._recovered[disk] = None
         if journal.has_failed:
@@ -346,7 +345,7 @@ class BlockReplicas:
         return chunk in self._open and self._open[chunk].is_joining
 
     def copy(self, call: IncomingCall) -> None:
-        """Carry out the master's order to copy the older blocks."""
+        """Execute the master's command to copy the older blocks."""
         order: CloneChunk = call.message
         found = self._open[order.chunk]
         if found.version != order.version:
@@ -428,10 +427,10 @@ class BlockReplicas:
             on_fail=lambda _, reason: call.fail(f"the transfer failed: {reason}"),
         )
 
-    # Ends
+    # Cleanup
 
     def _expire(self, chunk: int, found: _OpenReplica) -> None:
-        """The order to copy should have come by now; the master that wanted it may be gone."""
+        """Time out a new replica whose copy command has not arrived; the master that wanted it may be gone."""
         if not found.is_copying:
             self._give_up(chunk, found)
 

@@ -1,8 +1,8 @@
-"""Cloning: a chunk server restores a replica on the master's order. It pulls, checks and syncs the chunk, and reports.
+"""Cloning: a chunk server restores a replica on the master's command: pull, verify, sync, report.
 
-A clone moves at most at the configured rate of repairs, or at that of the move that it is part of. Its further cost,
-``dispatch_cost``, is waited by the master before it sends the order. What arrives must match the checksum that came
-with it. A source that finds its own replica damaged says so instead of sending.
+A clone moves at most at the configured rate of repairs, or at that of the move that it is part of. The master waits for
+its further cost, ``dispatch_cost``, before it sends the command. The received data must match the checksum that came with
+it. A source that finds its own replica damaged reports that instead of sending.
 """
 
 from __future__ import annotations
@@ -24,16 +24,16 @@ from feitian_sim.pangu.permissions import BE_SERVER
 from feitian_sim.pangu.trace_facts import CloneStored
 from feitian_sim.runtime.fencing import Fence
 
-#: A clone may take this many times as long as its rate would need before its source is given up.
+#: Timeout of a clone, as a multiple of its duration at its rate.
 _PATIENCE = 10
 DEPOSED = "another master has been elected since"
 
 
 def room_for(call: IncomingCall, fence: Fence, keeper: LocalReplicas, refused: str) -> Disk | None:
-    """The disk on which space was reserved for an ordered copy: a replica, or a temporary copy (:mod:`.hot_copies`).
+    """Reserve space for a requested replica or temporary copy (:mod:`.hot_copies`); returns the disk.
 
-    None when the order was refused and answered. ``refused``: why this server makes no such copy, "" if it does. Only a
-    master that still leads gets this reason.
+    None when the command was rejected and answered. ``refused``: why this server makes no such copy, "" if it does. Only
+    a master that still leads gets this reason.
     """
     order = call.message
     if not fence.admits(order.epoch):
@@ -56,7 +56,7 @@ class _Room:
     size_bytes: int
     began_ns: int
     took_ns: int = 0
-    # Once the sync has begun, only a failure of the disk ends the clone.
+    # Once the sync has started, only a failure of the disk ends the clone.
     syncing: bool = False
 
 
@@ -73,7 +73,7 @@ class Cloning:
         blocks: BlockReplicas,
         on_stored: Callable[[int], object],
     ) -> None:
-        """``on_stored(epoch)``: a clone that the master of this epoch has ordered is stored."""
+        """``on_stored(epoch)`` is called when a clone requested by the master of this epoch is stored."""
         self._on_stored = on_stored
         self._endpoint = endpoint
         self._owner = endpoint.owner

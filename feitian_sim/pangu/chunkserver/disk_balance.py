@@ -19,14 +19,14 @@ from feitian_sim.pangu.chunkserver.replica_store import Replica
 from feitian_sim.pangu.move_facts import DiskMoved
 from feitian_sim.pangu.rebalance.rebalancer import DiskBalance
 
-#: Replicas of the fullest disk that are looked at, at most, for one that can move.
+#: Maximum number of replicas of the fullest disk that are scanned for one that can move.
 _LOOK_AT_MOST = 32
 
 
 def fullest_and_emptiest(
     used_bytes: Sequence[int], capacity_bytes: Sequence[int], threshold: float
 ) -> tuple[int, int, int] | None:
-    """Positions of the fullest and the emptiest disk, and the most bytes to move; None within the threshold.
+    """Positions of the fullest and the emptiest disk, and the maximum bytes to move; None within the threshold.
 
     More bytes than that would make the emptier of the two the fuller.
     """

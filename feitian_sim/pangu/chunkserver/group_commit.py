@@ -24,7 +24,7 @@ class GroupCommit:
 
     def __init__(self, owner: Owner) -> None:
         self._owner = owner
-        # By disk: the last sync with its callbacks. Until it begins, a write can still join it.
+        # By disk: the last sync with its callbacks. Until it starts, a write can still join it.
         self._groups: dict[Disk, tuple[Job, _Calls]] = {}
 
     def write(self, disk: Disk, size_bytes: int, callback: Callable[..., object], *args: Any) -> None:

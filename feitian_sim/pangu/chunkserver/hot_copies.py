@@ -66,7 +66,7 @@ class _Copy:
 
 
 class HotCopies:
-    """The temporary copies of one chunk-server process. ``tell`` sends a message to the master until it answers."""
+    """The temporary copies of one chunk-server process. ``tell`` sends to the master, retrying until answered."""
 
     def __init__(
         self,
@@ -168,7 +168,7 @@ class HotCopies:
             copy.disk.release(copy.size_bytes)
         call.reply(CloneFailed(chunk, reason))
 
-    # Ends
+    # Cleanup
 
     def _drop(self, chunk: int) -> None:
         copy = self._copies.pop(chunk)

@@ -1,8 +1,8 @@
 """The replicas on the disks of one machine: space, damage, loss.
 
-They outlive every process. The chunk-server process that runs works through this object, and is called when a disk
-fails. A replica that was found damaged is set aside: it is no longer served or reported, and its space is freed when
-the master orders it dropped.
+They outlive every process. The running chunk-server process works through this object, and is called when a disk fails. A
+replica that was found damaged is set aside (quarantined): it is no longer served or reported, and its space is freed when
+the master has it dropped.
 """
 
 from __future__ import annotations
@@ -32,8 +32,8 @@ class LocalReplicas:
         self._set_aside: dict[int, None] = {}
         # Every replica that was ever damaged; the damage that no server has found yet is among them.
         self._damaged: dict[int, None] = {}
-        #: Called after each change that the master may miss when a message is lost, so that a report must follow.
-        #: Changes that the master ordered, and those that are repeated until it answers, are not among them.
+        #: Called after each change that the master may miss when a message is lost, so that a report must follow. Changes
+        #: that the master requested, and those that are retried until it answers, are not among them.
         self.on_change: Callable[[], object] = noop
         #: Called with a disk and the chunks that were on it, when it has failed.
         self.on_disk_lost: Callable[[Disk, Ints], object] = noop
@@ -81,8 +81,10 @@ class LocalReplicas:
         return chunks, versions, lengths
 
     def changed_since(self, changes: int) -> tuple[Ints, Ints, Ints, Ints]:
-        """Report of the replicas that have changed after the first so many changes of the store: chunks, versions
-        and lengths of those that are here, and the chunks of those that are not, or were set aside."""
+        """Incremental report of the replicas that have changed since change number ``changes`` of the store.
+
+        Returns chunks, versions and lengths of those present, and the chunks of those removed or set aside.
+        """
         chunks = sorted(dict.fromkeys(self.store.changes[changes:]))
         found = {chunk: None if chunk in self._set_aside else self.store.get(chunk) for chunk in chunks}
         here = [(chunk, one.version, one.length_bytes) for chunk, one in found.items() if one is not None]

@@ -1,11 +1,11 @@
-"""Appends to log files at one replica: the client alone says what stands where, and there is no primary.
+"""Appends to log files at one replica: the client alone chooses the offsets, and there is no primary.
 
-A client may write to a replica from its making until the master seals the chunk, which it does by a higher version. That
-it may is in memory only: after a restart the server refuses it, and the log goes on in a new chunk. So a replica that is
-copied here later can never be written to by a client of the past.
+A client may write to a replica from its creation until the master seals the chunk by raising its version. This permission
+is in memory only: after a restart the server rejects the client, and the log continues in a new chunk. So a stale client
+can never write to a replica that is copied here later.
 
-Appends that wait for the disk share a sync (:mod:`.group_commit`). An append that overtakes those before it waits for
-them, at most for ``patience_ns``.
+Appends that wait for the disk share a sync (:mod:`.group_commit`). An append that arrives out of order waits for its
+predecessors, at most for ``patience_ns``.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from feitian_sim.pangu.permissions import WRITE_CHUNK
 
 @dataclass(slots=True)
 class _Tail:
-    """The appends to one replica that wait for the disk. They begin where the replica ends."""
+    """The appends to one replica that wait for the disk. They start where the replica ends."""
 
     disk: Disk
     end_bytes: int
@@ -139,17 +139,17 @@ class LogAppends:
             self._sim.emit(ReplicaExtended(machine, chunk, request.version, length_bytes, crc))
         call.reply(LogAppended(self._server, chunk, length_bytes))
 
-    # Ends
+    # Cleanup
 
     def _give_up(self, call: IncomingCall) -> None:
-        """An append has waited long enough for those before it."""
+        """Time out an append that is still waiting for its predecessors."""
         place = call.message.chunk, call.message.offset_bytes
         if self._early.get(place) is call:
             del self._early[place]
             self._refuse(call, "the appends before it have not come")
 
     def _end(self, chunk: int, reason: str, *, fenced: bool = False) -> None:
-        """Refuse all that waits for a chunk."""
+        """Reject all pending appends to a chunk."""
         tail = self._tails.pop(chunk, None)
         waiting = [] if tail is None else tail.calls
         if tail is not None:

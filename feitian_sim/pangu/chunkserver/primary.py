@@ -1,10 +1,10 @@
-"""The primary of a chunk: it opens one write session at a time, which puts all writes in one order (GFS, sec. 3.1-3.3).
+"""The primary of a chunk: it serialises all writes by opening one write session at a time (GFS, sec. 3.1-3.3).
 
-A write has two steps. *Open*: the client asks for a write session; the primary has every secondary reserve space at the
+A write has two steps. *Open*: the client requests a write session; the primary has every secondary reserve space at the
 same offset, and answers with the disks that will take the bytes. The client then pushes them as one flow through all
 replicas. *Commit*: every replica syncs and adds the extents; the primary answers when all have. So an acknowledged byte
 is on the disk of every replica, and since a chunk has one session at a time, record appends of many clients are
-serialised, bytes and all.
+serialised, including their data transfer.
 
 A session ends with its commit, with a failure, or when its client has been silent for ``session_ns``. A failure is
 answered with the servers at fault; the client leaves the chunk to the master and takes another.
@@ -43,7 +43,7 @@ class WriteSession:
     #: The call to answer next: that of ``request``, then the commit.
     call: IncomingCall
     request: OpenWrite
-    #: Length of the chunk before the write, equal on all replicas: one with another length refuses to take part.
+    #: Length of the chunk before the write, equal on all replicas: a replica of another length rejects the write.
     offset_bytes: int
     #: Disks that take the bytes, the primary's first; "" for a secondary that has not answered.
     disks: list[str]
@@ -221,7 +221,7 @@ class Primary:
             self._end(session, WriteRefused("the turn is over"))
 
     def _end(self, session: WriteSession, refusal: WriteRefused) -> WriteRefused:
-        """End a session that has failed: free the reserved space, and begin the next session."""
+        """End a session that has failed: free the reserved space, and start the next session."""
         chunk = session.request.chunk
         self._forget(session)
         self._writes.abort(chunk)

@@ -1,11 +1,11 @@
-"""Reads of replicas, for clients and for servers that repair: the checksum is verified, then the bytes are streamed.
+"""Reads of replicas, for clients and for repair: the checksum is verified, then the bytes are streamed.
 
-The server checks its CRC-32C over what it is about to send, so that it never sends damaged bytes. Instead it refuses
-the read, and reports the bad replica to the master. The answer carries the extents and the checksum that was stored
-beside them, so that the reader can check what came over the network.
+The server checks its CRC-32C over what it is about to send, so that it never sends damaged bytes. Instead it rejects the
+read, and reports the bad replica to the master. The answer carries the extents and their stored checksum, so that the
+reader can check what came over the network.
 
-A client that reads records gets only those that begin in the part that it asks for, and only they are checked. Little
-data of the class online comes in the answer; the disk's cost is the same either way.
+A client that reads records gets only those that start in the requested range, and only they are checked. Small reads of
+the class online return their data inline in the answer; the disk's cost is the same either way.
 """
 
 from __future__ import annotations
@@ -41,11 +41,11 @@ class Stored:
     sound: bool
     #: Whether the bytes can be read at all; those of a replica that was set aside are not.
     readable: bool = True
-    #: Where in the chunk the extents begin.
+    #: Offset in the chunk at which the extents start.
     offset_bytes: int = 0
 
     def part(self, begin_bytes: int, length_bytes: int) -> Stored:
-        """The extents that begin in a part of the chunk (negative length: all from there on), with their checksum."""
+        """The extents that start in a part of the chunk (negative length: to its end), with their checksum."""
         end_bytes = self.length_bytes if length_bytes < 0 else begin_bytes + length_bytes
         extents = self.extents if isinstance(self.extents, StoredExtents) else StoredExtents(self.extents)
         offset_bytes, found, sound = extents.part(begin_bytes, end_bytes)
@@ -101,7 +101,7 @@ class ReplicaReads:
         self._counter = counter
         # Small reads in progress, each with its disk.
         self._small: dict[IncomingCall, Disk] = {}
-        # For checkers only: when the replica was read for each request that waits for the processor.
+        # For checkers only: when the replica was read for each request that waits for the CPU.
         self._read_ns: dict[IncomingCall, int] = {}
         self._is_traced = endpoint.sim.facts.wants(ReplicaServed)
         #: Transfers in progress: the load by which a reader may choose.
@@ -172,7 +172,7 @@ class ReplicaReads:
             on_fail=partial(self._stalled, call),
         )
         if not request.into_disk:
-            # Clones and copies have a deadline for the whole transfer, and so has the order to make them.
+            # Clones and copies have a deadline for the whole transfer, and so has the command to make them.
             call.streams(flow)
 
     def _tell(self, call: IncomingCall, pulled: ChunkPulled) -> None:

@@ -26,10 +26,10 @@ Ints = npt.NDArray[np.int64]
 
 @dataclass(slots=True)
 class Replica:
-    """Replica of a chunk: its extents, the checksum stored beside them, and whether the sectors can be read. It is never
-    changed, only replaced; a frozen class would cost more for each append.
+    """Replica of a chunk: its extents, their stored checksum, and whether the sectors can be read.
 
-    That of a random access file has one extent, which stands for its space, and its blocks in a table beside it.
+    It is never changed, only replaced; a frozen class would cost more for each append. A replica of a random access file
+    has one extent, which represents its space, and its blocks in a separate table.
     """
 
     version: int
@@ -77,7 +77,7 @@ class Replica:
         return replace(self, extents=here.altered(extents) if isinstance(here, StoredExtents) else extents)
 
 
-#: Of the numbers of chunks: there are tens of millions, and several replicas of each.
+#: Type of chunk numbers, small because there are tens of millions, and several replicas of each.
 _NUMBER = np.int32
 #: Chunks, versions, lengths, disks.
 Row = tuple[Column, Column, Column, Column]
@@ -97,7 +97,7 @@ class ReplicaStore:
         #: Chunks whose replica was written, damaged or removed, in order of the changes; without rows that were added,
         #: or lost with their disk.
         self.changes: list[int] = []
-        #: Called at each change of the replicas, or of what is known about them; for observers, which look later.
+        #: Called at each change of the replicas, or of what is known about them; for observers, which check later.
         self.on_change: Callable[[], object] = noop
 
     def __len__(self) -> int:
@@ -235,7 +235,7 @@ class ReplicaStore:
             checksums = checksums or [checksum((extent,)) for extent in extents]
             grown = old.extended(version, old.disk if old.length_bytes else disk, extents, checksums)
             if own is not None and own.length_bytes and own.version == version:
-                # Only its length is new, which no observer asks for.
+                # Only its length is new, which no observer needs.
                 self._own[chunk] = grown
                 self.changes.append(chunk)
                 return grown.length_bytes
@@ -318,7 +318,7 @@ def _row(chunks: Column, versions: Column, lengths: Column, disks: Column) -> Ro
     return chunks.astype(_NUMBER), compact(versions), compact(lengths), on
 
 
-# Several servers are asked for the same replica again and again, and a replica never changes.
+# Cached: the same replica is read repeatedly from several servers, and a replica never changes.
 @lru_cache(1 << 12)
 def _by_rule(chunk: int, length_bytes: int, version: int, disk: int) -> Replica:
     """A replica with the content of the dataset's rule."""

@@ -1,6 +1,6 @@
 """Writes at one replica: reserve space, then sync the bytes and add them to the chunk.
 
-The primary asks for both steps; its own replica goes through the same. The space stays reserved until the write is
+The primary requests both steps; its own replica goes through the same. The space stays reserved until the write is
 applied or aborted, or for ``session_ns``. Bytes count only from the sync on: a crash before it may lose them, and they
 were not acknowledged.
 """
@@ -21,7 +21,7 @@ from feitian_sim.pangu.permissions import WRITE_CHUNK
 
 
 class WriteImpossible(SimulatedError):
-    """Refusal of a replica that cannot take part in a write; the message says why."""
+    """A replica cannot take part in a write; the message says why."""
 
 
 class Replicas(Protocol):
@@ -68,7 +68,7 @@ class ReplicaWrites:
         endpoint.serve(Abort, self._serve_abort, WRITE_CHUNK)
 
     def length(self, chunk: int, version: int) -> int | None:
-        """The length at which a write would begin; None when this replica must not take part."""
+        """The offset at which a write would start; None when this replica must not take part."""
         return self._replicas.length_for_write(chunk, version)
 
     def is_writing(self, chunk: int) -> bool:

@@ -1,14 +1,14 @@
 """A chunk server: the process that serves the replicas on its machine's disks.
 
 It starts with nothing in memory, registers with the master by reporting all that its disks hold, and drops the replicas
-that the master calls stale, surplus or orphaned. Until the master has answered, it makes no replica of a new chunk: the
-report on its way would lack it. From then on it sends heartbeats (:mod:`feitian_sim.runtime.registration`). It reports
-at once when a disk has failed or a replica was found damaged. Its periodic report has the replicas that have changed
-since the last one that the master has read. One that would tell the master nothing new is elided under the same
-conditions as heartbeats (:mod:`feitian_sim.runtime.heartbeats`): it has no event, and what is ignored is the load of a
-few hundred bytes.
+that the master calls stale, surplus or orphaned. Until the master has answered, it makes no replica of a new chunk, which
+would be missing from the report in flight. From then on it sends heartbeats (:mod:`feitian_sim.runtime.registration`). It
+reports at once when a disk has failed or a replica was found damaged. Its periodic report has the replicas that have
+changed since the last one that the master has read. A report with nothing new for the master is elided under the same
+conditions as heartbeats (:mod:`feitian_sim.runtime.heartbeats`): it has no event, which ignores the load of a few hundred
+bytes.
 
-The lease that makes it a chunk's primary is in memory only: a restart loses it, and the master grants it anew.
+The lease that makes it a chunk's primary is in memory only: a restart loses it, and the master grants it again.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ class ObservedMaster(ObservedLeader, Protocol):
     """The active master as the simulation itself sees it, also for reports without an event."""
 
     def knows(self, report: Holdings) -> bool:
-        """Whether a report of a registered server would tell it nothing new."""
+        """Whether a report of a registered server contains nothing new for it."""
         ...
 
 
@@ -116,7 +116,7 @@ class ChunkServer:
     def _start(self) -> None:
         self._leases: dict[int, tuple[int, int]] = {}
         self._is_reporting = False
-        # So many changes of the replicas are known to the master that knows this process.
+        # Number of replica changes already known to the master with which this process is registered.
         self._reported = 0
         self._fence = Fence()
         self._wire_services()
@@ -192,7 +192,7 @@ class ChunkServer:
         return held_version == version and self._machine.clock.monotonic_ns < until_ns
 
     def _end_on_own_clock(self, until_ns: int) -> int:
-        """End of a lease on this machine's clock, which may be slow: it measures what is left, and takes less of it."""
+        """End of a lease on this machine's clock, which may be slow: the remaining time minus a drift margin."""
         left_ns = until_ns - self._sim.now
         return self._machine.clock.monotonic_ns + left_ns - left_ns * self._config.log.drift_ppm // 1_000_000
 
@@ -202,7 +202,7 @@ class ChunkServer:
             call.reply(Failed(DEPOSED))
             return
         if order.version == 1 and not self._registration.known_to and self.keeper.store.get(order.chunk) is None:
-            # The report on its way lacks the replica, so the master would not count it.
+            # The replica would be missing from the report in flight, so the master would not count it.
             call.reply(Failed("the server is registering just now"))
             return
         try:
@@ -212,7 +212,7 @@ class ChunkServer:
             call.reply(Failed(str(error)))
             return
         if order.version == 1:
-            # The replica is new and empty, or has this version already: a crash loses nothing on which anybody relies.
+            # The replica is new and empty, or has this version already: a crash loses nothing that is relied on.
             self._raise_version(call)
         else:
             # The new version must survive a crash before the master relies on it.
@@ -258,7 +258,7 @@ class ChunkServer:
             self._logs.close(chunk)
         self.keeper.drop(chunks)
         if self._coding is not None:
-            # A late order may hit a piece that was stored here since, and a piece has no second copy.
+            # A late command may hit a piece that was stored here since, and a piece has no second copy.
             self._changed()
 
     # Damage and loss
@@ -270,10 +270,9 @@ class ChunkServer:
             self._tell_damaged(chunk)
 
     def _tell_damaged(self, chunk: int) -> None:
-        """Report it until the master has it dropped: the periodic report leaves out replicas that are no longer
-        served."""
+        """Report a damaged replica until the master has it dropped: periodic reports omit replicas set aside."""
         if self.keeper.is_set_aside(chunk):
-            # A clone may take its place before the master has heard of the damage.
+            # A clone may replace it before the master has learned of the damage.
             self._tell(
                 BadReplica(chunk, self._machine.index, self._machine.name), partial(self.keeper.is_set_aside, chunk)
             )
@@ -302,15 +301,15 @@ class ChunkServer:
             self._tell(ReplicasGone(self._machine.index, f"{disk.name} has failed", chunks))
 
     def _tell(self, message: object, is_true_still: Callable[[], bool] = lambda: True) -> None:
-        """Tell the master something that it must learn: again until it answers, as long as it is true."""
+        """Send a message to the master, retrying until it answers, as long as the message is still true."""
         call = partial(self._registration.finder.call, message, self._config.client.call_deadline)
         send_until_answered(self.process.owner, call, self._config.heartbeat.every, is_needed=is_true_still)
 
     # Registration, reports and heartbeats
 
     def hello(self) -> Holdings:
-        """All that the disks hold."""
-        # The master may know less than what an earlier answer has spared it.
+        """The full report of the replicas on the disks."""
+        # The master may no longer know the changes that an earlier answer acknowledged.
         self._reported = 0
         return self._holdings(True, *self.keeper.holdings(), np.zeros(0, dtype=np.int64))
 
@@ -330,12 +329,12 @@ class ChunkServer:
         if len(reply.drop):
             self._give_up(reply.drop)
         if not reply.changes and self.keeper.store.changes:
-            # The master could not judge all of them yet.
+            # The master could not evaluate all of them yet.
             self._changed()
         return reply.incarnation
 
     def _changed(self) -> None:
-        """The disks hold something else than last reported: send a report at the next time for it."""
+        """The replicas have changed since the last report: schedule the next periodic report."""
         if not self._is_reporting:
             self._is_reporting = True
             every_ns = self._config.report_every
@@ -343,7 +342,7 @@ class ChunkServer:
             self.process.later((phase_ns - self._sim.now) % every_ns or every_ns, self._periodic_report)
 
     def _cloned(self, epoch: int) -> None:
-        """A clone is stored. If its master has a successor, that one must not wait for the next report to hear of it."""
+        """A clone is stored. If the master has changed since its command, report to the new one at once."""
         known_to = self._registration.known_to
         if not known_to:
             self.process.later(self._config.heartbeat.every, self._cloned, epoch)

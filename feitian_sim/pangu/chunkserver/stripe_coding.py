@@ -26,7 +26,7 @@ from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece, StoreP
 from feitian_sim.pangu.trace_facts import CloneStored
 from feitian_sim.runtime.fencing import Fence
 
-#: Transfers may take this many times as long as their rate would need before they are given up.
+#: Timeout of transfers, as a multiple of their duration at their rate.
 _PATIENCE = 10
 
 
@@ -160,7 +160,7 @@ class StripeCoding:
     # Writing a piece
 
     def _reserve(self, call: IncomingCall, moved_bytes: int, most_bps: int) -> bool:
-        """Reserve space for the piece of an order; False when the order was refused."""
+        """Reserve space for the piece of a command; False when the command was rejected."""
         disk = room_for(call, self._fence, self._keeper, "")
         if disk is not None:
             self._rooms[call] = _Room(disk, self._endpoint.sim.now, moved_bytes, most_bps)

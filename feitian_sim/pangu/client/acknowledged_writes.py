@@ -1,8 +1,8 @@
 """The record of acknowledged writes: every byte that clients may rely on, kept outside the simulated world.
 
 It serves checks only; no process of the cell reads it. Clients record what they send and what was acknowledged, and
-compare what they read with it. At the end of a run everything acknowledged is looked for on the disks and in the
-master's log.
+compare what they read with it. At the end of a run everything acknowledged is verified against the disks and the master's
+log.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class AcknowledgedWrites:
         self._doubtful: dict[str, int] = {}
         # By path: when the outcome of the last one became known.
         self._removed_ns: dict[str, int] = {}
-        # Everything that was ever sent to a chunk: it may stand there, acknowledged or not.
+        # Everything that was ever sent to a chunk: it may be stored there, acknowledged or not.
         self._issued: dict[int, dict[Extent, None]] = {}
         # Chunks that other files have too; and those of deleted files, of which nothing is known any more.
         self._shared: set[int] = set()
@@ -60,8 +60,7 @@ class AcknowledgedWrites:
         return self._files.get(path)
 
     def removing(self, path: str) -> None:
-        """A client asks to delete, rename or truncate the file: until the outcome is known, nothing of this path is
-        acknowledged."""
+        """A client requests a delete, rename or truncate: the path has no guarantees until the outcome is known."""
         self._files.pop(path, None)
         self._doubtful[path] = self._doubtful.get(path, 0) + 1
 
@@ -73,7 +72,7 @@ class AcknowledgedWrites:
             del self._doubtful[path]
 
     def shared(self, path: str) -> None:
-        """A client asks for a snapshot of the file: its chunks may outlive it."""
+        """A client requests a snapshot of the file: its chunks may outlive it."""
         promised = self._files.get(path)
         if promised is not None:
             self._shared.update(promised.chunks)
@@ -108,13 +107,13 @@ class AcknowledgedWrites:
     def is_right(
         self, chunk: int, extents: Sequence[Extent], promised: tuple[Extent, ...], *, whole: bool = True
     ) -> bool:
-        """Whether a read may return ``extents`` when ``promised`` were acknowledged before it began.
+        """Whether a read may return ``extents`` when ``promised`` were acknowledged before it started.
 
-        Every acknowledged extent must be there. Every other extent must have been sent to this chunk: a failed append
-        may leave its bytes behind (GFS, section 2.7.1). ``whole``: it was a read of the whole chunk.
+        Every acknowledged extent must be there. Every other extent must have been sent to this chunk: a failed append may
+        leave its bytes behind (GFS, section 2.7.1). ``whole``: it was a read of the whole chunk.
         """
         if chunk in self._forgotten:
-            # The read began before the deletion.
+            # The read started before the deletion.
             return True
         expected = self._dataset_rule(chunk)
         if expected is not None:

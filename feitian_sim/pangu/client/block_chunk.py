@@ -1,13 +1,13 @@
 """Chunk of an open random access file, as its client uses it: reads from one replica, writes to all.
 
-The client puts its writes in order by numbering them, and sends each to all replicas at once. A write is acknowledged
-when every replica has it. The client remembers it until a flush has made it durable everywhere, as an NFS client does
-until its COMMIT (RFC 1813, section 3.3.21). When a replica fails or has restarted, the master raises the chunk's version
-(:mod:`feitian_sim.pangu.master.block_requests`), and the client sends what it remembers to the replicas that go on. So a
-living client loses no write, whatever its replicas forget.
+The client orders its writes by numbering them, and sends each to all replicas at once. A write is acknowledged when every
+replica has it. The client buffers it until a flush has made it durable everywhere, as an NFS client does until its COMMIT
+(RFC 1813, section 3.3.21). When a replica fails or has restarted, the master raises the chunk's version
+(:mod:`feitian_sim.pangu.master.block_requests`), and the client replays its buffered writes to the remaining replicas. So
+a live client loses no write, whatever its replicas lose.
 
-A client that takes a file over does not know what the one before it had not flushed. Replicas may differ in just these
-blocks. It asks all of them for the numbers of such blocks, has the newest content written to all, and flushes it.
+A client that takes a file over does not know its predecessor's unflushed writes. Replicas may differ in just these
+blocks. It queries all of them for the numbers of such blocks, writes the newest content to all, and flushes it.
 """
 
 from __future__ import annotations
@@ -41,9 +41,9 @@ from feitian_sim.pangu.config import PanguConfig
 from feitian_sim.pangu.content import Extent, checksum
 from feitian_sim.pangu.suspects import SuspectList
 
-#: The servers that have failed, none if the version has changed; None when all have done what was asked.
+#: The servers that have failed, empty if the version has changed; None when all have succeeded.
 Failures = tuple[int, ...] | None
-#: The most that one request reads or writes.
+#: Maximum bytes that one request reads or writes.
 PIECE_BYTES = 1 << 20
 
 
@@ -63,7 +63,7 @@ class BlockCalls:
     #: Runs an operation and publishes its outcome: (op, path, bytes, steps).
     run: Callable[[str, str, int, Callable[[RetryPolicy], Steps]], Steps]
     retry_policy: Callable[[], RetryPolicy]
-    #: A name for an attempt to change something.
+    #: Returns a unique token for a mutating request.
     token: Callable[[], str]
 
     @property
@@ -72,7 +72,7 @@ class BlockCalls:
         return self.config.block_file.slow_after
 
     def ask_all(self, servers: Sequence[int], message: object, deadline_ns: int) -> CallEvent:
-        """Ask several replicas at once: an event with all their replies, a :class:`CallError` where there is none."""
+        """Call several replicas in parallel: an event with all replies, a :class:`CallError` for each failure."""
         ended, replies = CallEvent(self.sim), dict[int, Any]()
 
         def answered(server: int, reply: object) -> None:
@@ -108,7 +108,7 @@ class BlockChunk:
         self._block_bytes = block_bytes
         # Whether all replicas are known to have the same blocks.
         self._is_level = False
-        # While one operation sees to the replicas: what the others wait for.
+        # While one operation recovers the replicas: the event for which the others wait.
         self._changing: CallEvent | None = None
         # Why a replica has failed last.
         self._reason = ""
@@ -244,7 +244,7 @@ class BlockChunk:
     def _read_one(
         self, opened: OpenChunk, first: int, count: int
     ) -> Generator[Any, Any, tuple[BlocksRead | None, Failures, str]]:
-        """Read from the first replica that has the blocks; also whether the chunk must go on in a new version."""
+        """Read from the first replica that has the blocks; also returns whether the chunk needs a new version."""
         calls, reason, failed = self._calls, "no replica is known", None
         request = ReadBlocks(opened.chunk, opened.version, first, count, count * self._block_bytes)
         servers = calls.reader.nearest_first(opened.servers)
@@ -270,9 +270,9 @@ class BlockChunk:
     # Changes of the replicas
 
     def _go_on(self, before: OpenChunk, failed: tuple[int, ...], since_ns: int, retry: RetryPolicy) -> Steps:
-        """Wait until the chunk goes on in a newer version than ``before``, without the replicas that have failed.
+        """Wait until the chunk is reopened in a newer version than ``before``, without the failed replicas.
 
-        ``since_ns``: when the try began that they failed.
+        ``since_ns``: start of the failed attempt.
         """
         retry.failed_at(since_ns)
         while self._opened is before:
@@ -284,7 +284,7 @@ class BlockChunk:
             yield from self._alone(partial(self._compare, retry))
 
     def _alone(self, steps: Callable[[], Steps]) -> Steps:
-        """Take the steps, or wait until another operation of this client has taken its own."""
+        """Run the steps exclusively, or wait until another operation of this client has finished its own."""
         if self._changing is not None:
             yield self._changing
             return
@@ -302,7 +302,7 @@ class BlockChunk:
             changing.arrived(None)
 
     def _change(self, failed: tuple[int, ...], retry: RetryPolicy) -> Steps:
-        """Ask the master how the chunk goes on, and send all that is not flushed to the replicas that it names."""
+        """Reopen the chunk at the master, and resend all unflushed blocks to the replicas that it names."""
         opened = self._opened
         while True:
             since_ns = retry.now_ns
@@ -332,7 +332,7 @@ class BlockChunk:
             yield from self._change(failed, retry)
 
     def _equalise(self, opened: OpenChunk, told: dict[int, BlockNumbers]) -> Generator[Any, Any, Failures]:
-        """Write the newest content of each block to all replicas, if one of them lacks it, and flush it."""
+        """Write the newest content of each block to all replicas, if it is missing on any, and flush it."""
         self._number = max([self._number, *(reply.highest for reply in told.values())])
         self._settled = max([self._settled, *(reply.settled for reply in told.values())])
         numbers = {server: dict(reply.numbers) for server, reply in told.items()}
@@ -361,5 +361,5 @@ class BlockChunk:
 
 
 def _said(reply: object) -> str:
-    """Reason in the answer of a replica that does not go on."""
+    """The reason in the answer of a failed replica."""
     return reply.reason if isinstance(reply, BlocksRefused) else str(reply)

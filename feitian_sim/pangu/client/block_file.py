@@ -1,11 +1,11 @@
-"""BlockFile, an open random access file: reads and writes of whole blocks anywhere in it, by one client at a time.
+"""BlockFile, an open random access file: reads and writes of whole blocks anywhere, by one client at a time.
 
 A write is acknowledged when all replicas have it, and durable after a flush. Until then a power failure may undo it, if
 the client fails as well: then each block has the content of its last flushed write, or of any later one. A read that
 overlaps a write may find each of its blocks before the write or after it.
 
-The client has the file as long as it asks the master at least once in ``pangu.writer_lease``. It does so by itself while
-the file is used. When another client has taken the file over, each operation ends with the error ``fenced``.
+The client holds the file as long as it renews its lease at least once in ``pangu.writer_lease``. It does so automatically
+while the file is used. When another client has taken the file over, each operation ends with the error ``fenced``.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class BlockFile:
         self.size_bytes = opened.size_bytes
         self.block_bytes = opened.block_bytes
         self._chunks = [BlockChunk(calls, path, holder, chunk, opened.block_bytes) for chunk in opened.chunks]
-        # When the master was last asked, of the requests that it has answered.
+        # Send time of the last lease request that the master has answered.
         self._held_ns = asked_ns
         self._is_renewing = False
         self._is_closed = False
@@ -48,7 +48,7 @@ class BlockFile:
         return tuple(values)
 
     def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Steps:
-        """Write whole blocks. ``values``: what each of them says; default: nothing that anyone reads."""
+        """Write whole blocks. ``values``: the content of each; default: empty."""
         self._check(offset, length)
         count = length // self.block_bytes
         if len(values) not in (0, count):
@@ -156,7 +156,7 @@ class BlockFile:
     # The lease
 
     def _hold(self, retry: RetryPolicy) -> Steps:
-        """Keep the lease on the file: ask the master in time, and wait for it only when the lease may be over."""
+        """Keep the lease on the file: renew it in the background, and block only when it may have expired."""
         if self._is_closed:
             raise PanguRefused(f"{self.path} was closed", "fenced")
         age_ns, lease_ns = self._sim.now - self._held_ns, self._calls.config.writer_lease
@@ -173,7 +173,7 @@ class BlockFile:
         self._held_ns = max(self._held_ns, asked_ns)
 
     def _renew_beside(self) -> Steps:
-        """Renew the lease while operations go on. If that fails, the first one that needs the lease gets the error."""
+        """Renew the lease in the background. If that fails, the first operation that needs it gets the error."""
         try:
             with self._calls.retry_policy() as retry:
                 yield from _caught(self._renew(retry))
@@ -182,7 +182,7 @@ class BlockFile:
 
 
 def _caught(steps: Steps) -> Generator[Any, Any, PanguError | None]:
-    """Take the steps; the error with which they ended, if any."""
+    """Run the steps; returns the error with which they ended, if any."""
     try:
         yield from steps
     except PanguError as failure:

@@ -1,10 +1,10 @@
-"""Reads a chunk for a client: from the nearest replica, checked at both ends, or from another one if that fails.
+"""Reads a chunk for a client: from the nearest replica, checked at both ends, or from another if that fails.
 
 Nearest is the same machine, then the same rack, then any. Equally near ones are in an order drawn from the client's own
-stream, so that readers spread; servers that did not answer this client lately come last. The server verifies its
-checksum before it sends, and the client once more when the bytes arrive. A replica that fails either check is reported
-to the master, which has it replaced, and the client reads from the next. A read that takes unusually long may be asked of
-a second replica (:mod:`.hedged_calls`).
+stream, so that readers spread; servers that did not answer this client lately come last. The server verifies its checksum
+before it sends, and the client once more when the bytes arrive. A replica that fails either check is reported to the
+master, which has it replaced, and the client reads from the next. An unusually slow read may be hedged to a second
+replica (:mod:`.hedged_calls`).
 """
 
 from __future__ import annotations
@@ -72,8 +72,8 @@ class ReadPath:
     ) -> Generator[Any, Any, tuple[int, Any]]:
         """Send a read to ``servers[position]``, and with hedging to the next server too if the first is slow.
 
-        Returns the server that replied first, and its reply. Raises CallFailed if none replied. If the second
-        server wins, the two swap places in ``servers``, so that a caller that goes on does not read from it twice.
+        Returns the server that replied first, and its reply. Raises CallFailed if none replied. If the second server
+        wins, the two swap places in ``servers``, so that a caller that continues does not read from it twice.
         """
         first = self._address_of(servers[position])
         if self._hedged is None or position + 1 == len(servers):
@@ -86,9 +86,9 @@ class ReadPath:
     def pull(
         self, source: ChunkPlace, offset_bytes: int, length_bytes: int, *, records: bool = False, replicas: int = 1
     ) -> Generator[Any, Any, Pull]:
-        """Read a part of a chunk from the first replica that has it, or the records that begin in this part.
+        """Read a part of a chunk from the first replica that has it, or the records that start in this part.
 
-        ``replicas``: read it from so many, and take the longest: of an open log some replicas may lack the end.
+        ``replicas``: read from this many and take the longest: some replicas of an open log may be missing its end.
         """
         reason = "no replica is known"
         longest: ChunkPulled | None = None

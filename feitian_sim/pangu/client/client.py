@@ -1,12 +1,12 @@
 """PanguClient, the interface of the file system for other packages: operations on files, as SimPy generators.
 
 ``yield from client.write_file(path, size_bytes)`` and the other operations take simulated time, and raise
-:class:`PanguError` when they fail for good. When the master refuses one, the error is a :class:`PanguRefused` that says
-why, and its ``code`` is ``no-node``, ``exists``, ``not-empty``, ``busy`` (another client writes the file),
+:class:`PanguError` when they fail permanently. When the master rejects one, the error is a :class:`PanguRefused` that
+says why, and its ``code`` is ``no-node``, ``exists``, ``not-empty``, ``busy`` (another client writes the file),
 ``beyond-end``, ``kind`` (a file of this kind has other operations), ``fenced`` (another client has taken the file over),
 ``sealed``, ``unaligned`` (not in whole blocks), ``full`` (no room on the disks) or empty.
 
-A client remembers where chunks are. It waits and tries again while the master or a server is down
+A client caches chunk locations. It backs off and retries while the master or a server is down
 (:mod:`feitian_sim.pangu.client.retry`), leaves a chunk that cannot be written for another one, and checks every byte that
 it reads against its checksum and against what was acknowledged.
 
@@ -141,7 +141,7 @@ class PanguClient:
         )
 
     def write_records(self, path: str, records: Sequence[tuple[int, bytes]]) -> Steps:
-        """Create a file of these records: the size of each in bytes, and what it says. A record does not cross chunks.
+        """Create a file of these records, each given as size in bytes and value. A record does not cross chunks.
 
         They are one transfer for each chunk, however many they are. :meth:`read_records` reads them.
         """
@@ -155,7 +155,7 @@ class PanguClient:
     def read_file(self, path: str, offset: int = 0, length: int | None = None, first: int = 0) -> Steps:
         """Read a file, or ``length`` bytes of it from ``offset`` on; returns the bytes read.
 
-        ``first``: the chunk to begin with, modulo their number; then come those behind it, then those before it.
+        ``first``: the chunk to start with, modulo their number; the read then wraps around.
         """
         moved = yield from self._operation(
             "read", path, length or 0, lambda p: self._reading.read(path, offset, length, p, first)
@@ -163,7 +163,7 @@ class PanguClient:
         return moved
 
     def read_records(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
-        """Read the records that begin in a part of a file, or in all of it; returns their extents as a replica has them.
+        """Read the records that start in a part of a file, or in all of it; returns their stored extents.
 
         A record is what was written or appended at once. It is read whole, in the class ``online`` unless the client has
         another one than ``normal``.
@@ -186,7 +186,7 @@ class PanguClient:
         return writer
 
     def recover_log(self, path: str) -> Generator[Any, Any, LogWriter]:
-        """Take a log file over, whatever its writer does: it can add nothing from then on. Returns the new writer."""
+        """Take over a log file and fence its previous writer. Returns the new writer."""
         writer = self._log_writer(path)
         yield from self._operation("open", path, 0, lambda p: self._begin_log(writer, RecoverLog(path, writer.name), p))
         return writer
@@ -222,7 +222,7 @@ class PanguClient:
         yield from self._operation("create", path, 0, lambda p: self._writing.create(path, p))
 
     def open(self, path: str) -> Steps:
-        """Have a file for this client alone to write to, until :meth:`close`. Others may read it, rename it or delete it.
+        """Open a file for exclusive writing, until :meth:`close`. Others may read it, rename it or delete it.
 
         A client that does not write for ``pangu.writer_lease`` can lose the file to another one.
         """
@@ -247,9 +247,9 @@ class PanguClient:
         return (yield from self._open_blocks(request, is_new=True))
 
     def open_blocks(self, path: str, *, takes_over: bool = False) -> Generator[Any, Any, BlockFile]:
-        """Open a random access file for this client alone; whoever had it open before can do nothing with it any more.
+        """Open a random access file exclusively for this client; any previous holder is fenced.
 
-        Refused (``busy``) as long as another client has it: until that one closes it, or was silent for
+        Rejected (``busy``) while another client holds it: until that one closes it, or was silent for
         ``pangu.writer_lease``. With ``takes_over`` the other one is fenced at once, as by :meth:`recover_log`.
         """
         return (yield from self._open_blocks(OpenBlocks(path, self._token(), takes_over), is_new=False))
@@ -330,7 +330,7 @@ class PanguClient:
         return listed.names
 
     def _ask(self, message: object) -> Steps:
-        """Ask the master something of which no operation is published."""
+        """Query the master without publishing an operation."""
         with self._retry_policy() as retry:
             return (yield from self._master.ask(message, retry))
 

@@ -1,9 +1,9 @@
-"""Degraded reads: a client decodes a part of a coded chunk whose server is missing, silent or refuses it.
+"""Degraded reads: a client decodes a part of a coded chunk whose server is missing, silent or rejects the read.
 
-It reads the same part of other pieces of the stripe, side by side: the local group if the code has one and it is whole,
+It reads the same part of other pieces of the stripe, in parallel: the local group if the code has one and it is whole,
 otherwise k pieces, the nearest first. A piece that fails is replaced by others, and what has arrived is not read again. A
-server that did not answer lately is left out where others do, that of the chunk too. Nothing is written back: repair is
-the master's.
+server that did not answer lately is skipped if others suffice, even the chunk's own. Nothing is written back: repair is
+the master's job.
 """
 
 from __future__ import annotations

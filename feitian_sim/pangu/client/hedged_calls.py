@@ -1,8 +1,8 @@
-"""Hedged reads: a second replica is asked when the first takes unusually long, and the first answer counts.
+"""Hedged reads: a second replica is queried when the first takes unusually long, and the first answer counts.
 
-Unusually long is longer than a given share of the earlier reads of about the same size took. So few reads are made twice,
-and those that one slow server would hold up end soon (Dean and Barroso, "The Tail at Scale", CACM 2013). The answer that
-comes second is still sent, and thrown away: its cost is that of the real thing.
+Unusually long means above a given percentile of the earlier reads of about the same size. So few reads are made twice,
+and those that one slow server would hold up end soon (Dean and Barroso, "The Tail at Scale", CACM 2013). The second
+answer is still sent, and discarded: it has its full cost.
 """
 
 from __future__ import annotations
@@ -35,20 +35,20 @@ class UsualTimes:
             self._sorted.remove(self._latest.popleft())
 
     def percentile_ns(self, share: float) -> int | None:
-        """The duration that ``share`` of the calls did not exceed; None while there are too few to tell."""
+        """The duration that ``share`` of the calls did not exceed; None while there are too few samples."""
         place = int(share * len(self._sorted)) + 1
         return self._sorted[place] if place < len(self._sorted) else None
 
 
 class HedgedCalls:
-    """The hedged reads of one client. A second replica is asked after the percentile ``share`` of the earlier reads."""
+    """The hedged reads of one client. A second replica is queried after the percentile ``share`` of earlier reads."""
 
     def __init__(self, endpoint: Endpoint, share: float) -> None:
         self._endpoint = endpoint
         self._share = share
         # By the number of bits of the length that is read.
         self._usual: dict[int, UsualTimes] = {}
-        #: Reads for which a second replica was asked.
+        #: Reads that were also sent to a second replica.
         self.hedged = 0
 
     def ask(self, first: str, second: str, request: PullChunk | ReadBlocks, deadline_ns: int) -> CallEvent:

@@ -1,13 +1,13 @@
-"""The writer of a log file (P12): it sends each append to all replicas at once, and no master is in the way.
+"""The writer of a log file (P12): it sends each append to all replicas at once, without involving the master.
 
-The writer is the only one that adds to its log. So it says itself where in the chunk an append belongs, and counts how
-much each replica has on its disk. An append is acknowledged when all replicas have it, or more than half
+The writer is the only one that adds to its log. So it chooses the offset of each append in the chunk, and tracks how much
+each replica has on its disk. An append is acknowledged when all replicas have it, or more than half
 (``pangu.log_file.acknowledged_by``).
 
 When the chunk is full, or a replica fails or does not answer for ``slow_after``, new appends wait. The writer has the
-master seal the chunk at the acknowledged length, and goes on in a new chunk with what was not acknowledged. The answer
-says where the new chunk begins in the file. If the master has sealed the old one before, for a repair say, it may be
-longer: what is in it is acknowledged as well, and not sent again.
+master seal the chunk at the acknowledged length, and resends the unacknowledged appends to a new chunk. The answer says
+where the new chunk starts in the file. If the master has sealed the old one before, for example for a repair, it may be
+longer: its contents are acknowledged as well, and not sent again.
 
 A writer whose log was taken over gets an error with the code ``fenced``, and one whose log is sealed ``sealed``.
 """
@@ -103,13 +103,13 @@ class LogWriter:
         # Bytes of the chunk that each replica has on its disk; that were sent; and that are acknowledged.
         self._held: dict[int, int] = {}
         self._sent_bytes = self._acknowledged_bytes = 0
-        # When each replica answered last, or got something to answer; and the timer that looks for silent ones.
+        # When each replica last answered, or got a request while idle; and the timer that checks for silent ones.
         self._heard_ns: dict[int, int] = {}
         self._watch: Timer | None = None
         # Appends that were sent, and those that wait for a new chunk, in order.
         self._sent: deque[_Append] = deque()
         self._waiting: deque[_Append] = deque()
-        # Where somebody waits for the end of all appends.
+        # Event for which ``close`` waits until all appends have ended.
         self._all_ended: Event | None = None
         # Replicas that have failed in this chunk, and why the last one did.
         self._at_fault: dict[int, str] = {}
@@ -121,10 +121,10 @@ class LogWriter:
         self._over: PanguError | None = None
 
     def append(self, size_bytes: int, value: bytes = b"") -> Steps:
-        """Append a record that says ``value``; returns its offset in the file when it is acknowledged.
+        """Append a record with ``value``; returns its offset in the file when it is acknowledged.
 
         Raises :class:`PanguRefused` when the log is sealed or was taken over, and :class:`PanguError` when no chunk can
-        be written for as long as an operation may take. Then the record may be in the log or not.
+        be written within the operation's deadline. Then the record may be in the log or not.
         """
         # The end of the run may cut it off: then the simulation is gone already when it ends.
         unfinished, began_ns = self._sim.unfinished, self._sim.now
@@ -264,14 +264,14 @@ class LogWriter:
             self._failed(server, str(error))
 
     def _look(self, chunk: int) -> None:
-        """Leave the chunk if a replica has been silent for too long; else look again when that may be."""
+        """Leave the chunk if a replica has timed out; otherwise check again at the next possible timeout."""
         self._watch = None
         if chunk != self._chunk.chunk or self._change is not None:
             return
         now_ns, next_ns = self._sim.now, _NEVER
         for server, held in self._held.items():
             if held < self._sent_bytes and server not in self._at_fault:
-                # What is on its way has passed this machine's card once for each replica.
+                # Data in flight passes this machine's NIC once for each replica.
                 sending_ns = (self._sent_bytes - held) * len(self._held) * 8 * SECOND // self._card_bps
                 silent_ns = self._heard_ns[server] + self._slow_ns + sending_ns
                 if silent_ns > now_ns:
@@ -283,7 +283,7 @@ class LogWriter:
             self._watch = self._endpoint.owner.timer(next_ns - now_ns, self._look, chunk)
 
     def _failed(self, server: int, reason: str) -> None:
-        """A replica lacks an append: the chunk is left."""
+        """A replica has missed an append: leave the chunk."""
         self._at_fault[server] = reason
         self._leaving = True
         self._move_on()
@@ -314,7 +314,7 @@ class LogWriter:
             event.succeed()
             self._all_ended = None
 
-    # Going on in a new chunk
+    # Switching to a new chunk
 
     def _move_on(self) -> None:
         """Get a new chunk as soon as nothing more can be acknowledged in this one."""
@@ -361,7 +361,7 @@ class LogWriter:
         self._send_waiting()
 
     def _incomplete(self) -> tuple[int, ...]:
-        """The replicas that lack something acknowledged."""
+        """The replicas that are missing acknowledged data."""
         return tuple([server for server, held in self._held.items() if held < self._acknowledged_bytes])
 
     def _give_up(self, error: PanguError) -> None:

@@ -1,4 +1,4 @@
-"""Calls of a client to the master: tried until they are answered, refused for good, or out of time."""
+"""Calls of a client to the master: retried until they are answered, permanently rejected, or time out."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ class MasterCalls:
         self._call_ns = call_ns
 
     def ask(self, message: object, retry: RetryPolicy, instead: object = None) -> Generator[Any, Any, Any]:
-        """The master's answer to ``message``. Raises :class:`PanguError`, when it is refused :class:`PanguRefused`.
+        """The master's answer to ``message``. Raises :class:`PanguError`, or :class:`PanguRefused` if rejected.
 
-        ``instead`` is sent from the first refusal on: the same request without its preferences.
+        ``instead`` is sent after the first rejection: the same request without its preferences.
         """
         while True:
             since_ns = self._sim.now

@@ -18,7 +18,7 @@ from feitian_sim.pangu.content import Extent, total_bytes
 from feitian_sim.pangu.messages import ChunkPlace, Locate, Located
 from feitian_sim.pangu.trace_facts import ChunkRead, content_of
 
-#: A part of a chunk: the chunk's position in the file, where to begin in it, and how many bytes to read (-1: all).
+#: A part of a chunk: the chunk's position in the file, the offset in it, and how many bytes to read (-1: all).
 ChunkPart = tuple[int, int, int]
 
 
@@ -39,7 +39,7 @@ class Reading:
         self._sim = sim
         self._name = name
         self._remember_ns = config.client.remember_locations
-        # Among so many replicas of an open chunk, one has everything that was acknowledged.
+        # Read quorum of an open chunk: among this many replicas, one has everything that was acknowledged.
         self._replicas_of_open = config.replicas - config.log_file.needed(config.replicas) + 1
         self._master = master
         self._path = path
@@ -55,7 +55,7 @@ class Reading:
     ) -> Generator[Any, Any, int]:
         """Read ``length`` bytes from ``offset``, or all; returns how many there were.
 
-        The chunks are read one after the other, beginning with number ``first`` of them (modulo their number).
+        The chunks are read one after the other, starting with number ``first`` of them (modulo their number).
         """
         parts = yield from self._find(path, offset, length, retry)
         moved_bytes = 0
@@ -68,13 +68,13 @@ class Reading:
     def read_records(
         self, path: str, offset: int, length: int | None, retry: RetryPolicy, records: list[Extent]
     ) -> Generator[Any, Any, int]:
-        """Read the records that begin in a part of a file into ``records``; returns how many bytes they have."""
+        """Read the records that start in a part of a file into ``records``; returns how many bytes they have."""
         if length is not None and (part := self._in_open_chunk(path, offset, length, retry)) is not None:
             got = yield from self._read_chunk(path, part, retry, records=True)
             if got is not None and got.length_bytes >= part[1] + length:
                 records += got.extents
                 return got.moved_bytes
-            # The chunk has been sealed, and the file goes on in others; or it ends here.
+            # The chunk has been sealed, and the file continues in others; or it ends here.
         moved_bytes = 0
         for part in (yield from self._find(path, offset, length, retry)):
             got = yield from self._read_chunk(path, part, retry, records=True)
@@ -84,8 +84,10 @@ class Reading:
         return moved_bytes
 
     def _in_open_chunk(self, path: str, offset: int, length: int, retry: RetryPolicy) -> ChunkPart | None:
-        """The part of an open chunk that these bytes are in, if it is known where that is: the master is not asked about
-        each record of a log that grows."""
+        """The part of an open chunk that holds these bytes, if its location is cached.
+
+        This avoids querying the master for each record of a growing log.
+        """
         located, located_ns = self._located.get(path, (None, 0))
         if located is None or retry.now_ns - located_ns >= self._remember_ns or offset < located.size_bytes:
             return None
@@ -158,17 +160,16 @@ class Reading:
 
 
 def _without_cut(got: ChunkPulled, left_bytes: int) -> ChunkPulled:
-    """The records without the last one, if a truncation has left only the beginning of it."""
+    """The records without the last one, if a truncation has left only its start."""
     if got.offset_bytes + total_bytes(got.extents) <= left_bytes:
         return got
     return replace(got, extents=got.extents[:-1])
 
 
 def _parts(places: Sequence[ChunkPlace], offset: int, end: int | None) -> list[ChunkPart]:
-    """The chunks that have bytes from ``offset`` up to ``end``: the position of each, where to begin in it, how many to
-    read.
+    """The chunks with bytes from ``offset`` up to ``end``: the position of each, the offset in it, the length.
 
-    A chunk may end before it is full. How long an open one is only its replicas know: it is read to its end (-1).
+    A chunk may end before it is full. Only its replicas know the length of an open one: it is read to its end (-1).
     """
     parts, start = [], 0
     for position, place in enumerate(places):

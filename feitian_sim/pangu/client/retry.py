@@ -1,4 +1,4 @@
-"""The retry policy of a client: back-off that grows, jitter keyed by the client, a deadline for the whole operation."""
+"""Client retry policy: exponential backoff, per-client jitter, and a deadline for the whole operation."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ class PanguError(SimulatedError):
 
 
 class PanguRefused(PanguError):
-    """The master has refused the operation, and says why: nothing has changed."""
+    """The master rejected the operation with a reason and an error code; nothing has changed."""
 
     def __init__(self, reason: str, code: str) -> None:
-        # SimPy raises the failure of a process anew from its arguments.
+        # SimPy re-creates a failed process's exception from its arguments.
         super().__init__(reason, code)
         self.reason = reason
         self.code = code
@@ -27,10 +27,10 @@ class PanguRefused(PanguError):
 
 
 class RetryPolicy:
-    """The tries of one operation. ``retries`` counts the pauses; ``on_pause`` gets the length of each interruption.
+    """Retry state of one operation. ``retries`` counts backoffs; ``on_pause`` gets each interruption's length.
 
-    The operation runs in a ``with`` statement, whose end also ends an interruption. ``load``: whose interruption it is,
-    for one that has not ended when the run does.
+    The operation runs in a ``with`` statement, whose exit also ends an interruption. ``load``: the workload to which an
+    interruption is attributed if it is still open when the run ends.
     """
 
     __slots__ = (
@@ -68,9 +68,9 @@ class RetryPolicy:
         self._delay_ns = backoff_ns
         # When the operation was interrupted; negative while it is not.
         self._held_up_ns = -1
-        # Number of the interruption among what is unfinished.
+        # Handle of the interruption in ``sim.unfinished``.
         self._held_up = -1
-        # Kept here: an operation that the end of the run cut off ends when the simulation is gone already.
+        # Cached: an operation cut off by the end of the run exits after the simulation is gone.
         self._unfinished = sim.unfinished
         self._load = load
         self.retries = 0
@@ -87,24 +87,24 @@ class RetryPolicy:
 
     @property
     def now_ns(self) -> int:
-        """The present instant."""
+        """The current simulated time."""
         return self._sim.now
 
     def left_ns(self, at_most_ns: int) -> int:
-        """Time for one try: ``at_most_ns``, or what is left until the deadline."""
+        """Timeout of one attempt: ``at_most_ns``, or the time left until the deadline if that is shorter."""
         return max(1, min(at_most_ns, self._until_ns - self._sim.now))
 
     def failed_at(self, since_ns: int) -> None:
-        """A try that began at ``since_ns`` has failed: the interruption began there, unless one had begun before."""
+        """Record that the attempt started at ``since_ns`` failed. This opens an interruption if none is open."""
         if self._held_up_ns < 0:
             self._held_up_ns = since_ns
             self._held_up = self._unfinished.begin(since_ns, ClientPaused.kind, "", self._load)
 
     def wait(self, since_ns: int | None, reason: str, sooner: Any = None) -> Steps:
-        """Pause before the next try, or until the event ``sooner`` happens.
+        """Back off before the next attempt, or until the event ``sooner`` fires.
 
-        ``since_ns``: when the failed try started; None if the wait is no interruption. Raises :class:`PanguError` when
-        there is no time for another try.
+        ``since_ns``: start of the failed attempt; None if the wait is not an interruption. Raises :class:`PanguError` if
+        there is no time for another attempt.
         """
         if since_ns is not None:
             self.failed_at(since_ns)
@@ -117,11 +117,11 @@ class RetryPolicy:
         yield pause if sooner is None else pause | sooner
 
     def reset_backoff(self) -> None:
-        """A step has succeeded that only prepares the next one, such as finding a chunk: an interruption goes on."""
+        """Reset the backoff after a preparatory step, such as locating a chunk. The interruption continues."""
         self._delay_ns = self._backoff_ns
 
     def progressed(self) -> None:
-        """Data was read or is safe, or the operation has ended: the interruption, if there was one, is over."""
+        """End any interruption: data was read or is durable, or the operation has ended."""
         self.reset_backoff()
         if self._held_up_ns >= 0:
             self._on_pause(self._sim.now - self._held_up_ns)

@@ -1,11 +1,11 @@
-"""Write operations: a file from beginning to end, and appends of records.
+"""Write operations: whole-file writes and record appends.
 
-A write takes a new chunk for each piece. The request for it creates the file, or seals the chunk before. It leaves a
-chunk that cannot be written, and tries again with another one, away from the servers at fault. The file is acknowledged
-only when every piece is sealed in the master's log.
+A write allocates a new chunk for each piece. The allocation request creates the file or seals the previous chunk. If a
+chunk cannot be written, the client abandons it and retries with another, excluding the failed servers. The file is
+acknowledged only when every piece is sealed in the master's log.
 
 An append goes to the file's last chunk, through the primary that holds its lease. If it fails, the master seals that
-chunk or grants its lease anew, with a higher version and without the servers at fault.
+chunk or grants a new lease, with a higher version and without the failed servers.
 """
 
 from __future__ import annotations
@@ -73,7 +73,7 @@ class Writing:
         return f"{self._name}#{self._writes}"
 
     def write_file(self, path: str, size_bytes: int, request_bytes: int | None, retry: RetryPolicy) -> Steps:
-        """Create a file and write all of it, with requests of so many bytes (None: a chunk each)."""
+        """Create a file and write all of it in requests of ``request_bytes`` (None: one request per chunk)."""
         if not size_bytes:
             yield from self.create(path, retry)
             return
@@ -109,7 +109,7 @@ class Writing:
         yield from self._write_chunks(path, [[tuple(extents)] for extents in chunks], retry)
 
     def _write_chunks(self, path: str, chunks: Sequence[Sequence[Extents]], retry: RetryPolicy) -> Steps:
-        """Create a file of these chunks: of each the requests by which it is written, one after the other."""
+        """Create a file of these chunks. Each chunk is given as its sequence of write requests."""
         request: BeginFile | AddChunk = BeginFile(path, self._token, self._writer)
         safe: list[tuple[int, Extents]] = []
         for position, requests in enumerate(chunks):
@@ -125,7 +125,7 @@ class Writing:
     def _write_chunk(
         self, request: BeginFile | AddChunk, requests: Sequence[Extents], retry: RetryPolicy
     ) -> Generator[Any, Any, int]:
-        """Write a new chunk, for which ``request`` asks; returns the chunk, which is not sealed yet."""
+        """Allocate a new chunk with ``request`` and write it; returns the chunk, which is not sealed yet."""
         has_failed = False
         while True:
             since_ns = retry.now_ns
@@ -136,7 +136,7 @@ class Writing:
                     retry.reset_backoff()
                     self._acknowledged.created(request.path, since_ns)
                 else:
-                    # What was written before is sealed.
+                    # The previous chunk is sealed.
                     retry.progressed()
             self._issue(target.chunk, tuple([extent for each in requests for extent in each]))
             outcome = yield from self._push_each(target, requests)
@@ -147,7 +147,7 @@ class Writing:
             yield from retry.wait(since_ns, outcome.reason)
 
     def _push_each(self, target: Leased, requests: Sequence[Extents]) -> Generator[Any, Any, Pushed]:
-        """Send the requests one after the other; returns the last outcome, or the first refusal."""
+        """Send the requests in sequence; returns the last outcome, or the first rejection."""
         outcome: Pushed = WriteCommitted(0)
         for extents in requests:
             outcome = yield from self._path.push(target, total_bytes(extents), partial(_at_any_place, extents))

@@ -41,7 +41,7 @@ _TIMES, _PARTS = 128, 64
 _TINY = 1e-40
 #: A term is left out if it cannot add this share to the losses.
 _NEGLIGIBLE = 1e-3
-#: The share of the incidents that strikes at fixed times may add by meeting a deficit.
+#: Share of the incidents that scheduled failures may add by coinciding with a deficit.
 _TOLERATED = 0.05
 #: The error of taking the deficit as constant during an overlap of other failures, as a share. Source: own comparison
 #: with plain simulation (tests/cases/test_durability.py).
@@ -71,13 +71,13 @@ class Spares:
         self.spare_disks: Ints = np.maximum(self.disks * (1 - share_ratio), 0).astype(np.int64)
 
     def takes_servers(self, source: Source) -> bool:
-        """Whether the members of a source are whole servers. A server's only disk stands for the server."""
+        """Whether the members of a source are whole servers. A server's only disk counts as the server."""
         return source.unit != "disk" or bool((self.disks[self.server_of[source.member >= 0]] == 1).all())
 
 
 @dataclass(frozen=True, slots=True)
 class _Absence:
-    """How long a strike of a source keeps its members out: ``seconds`` with probability ``shares``."""
+    """How long a failure event of a source keeps its members out: ``seconds`` with probability ``shares``."""
 
     source: Source
     seconds: Floats
@@ -207,7 +207,7 @@ class BlockedRepair:
         return servers[np.lexsort((stream.uniforms(len(servers)), -self._strikes_by_server[servers].round(12)))]
 
     def _punctured(self, deficit: int, fatal: int, stream: Stream) -> tuple[PieceTable, float]:
-        """The groups that lack ``deficit`` pieces, without these; and by what their number must be scaled."""
+        """The groups missing ``deficit`` pieces, with those pieces removed, and a scale factor for their count."""
         table, spares, width = self._table, self._spares, self._table.scheme.width
         disks = table.disks
         if spares.count and spares.needed == width:
@@ -244,7 +244,7 @@ class BlockedRepair:
         return last, (self._deficit_at(middles(edges_s), for_any_group=False) * shares).sum(axis=0)
 
     def _absences(self, *, for_any_group: bool) -> Iterator[_Absence]:
-        """``for_any_group``: a server is out until its last piece is restored, and not until a given one is."""
+        """``for_any_group``: a server is out until its last piece is restored, rather than a given piece."""
         waits, shares = self._waits, np.diff(TAILED).reshape(_PARTS, -1)
         for source, levels in zip(self._sources, waits.quantiles_s, strict=True):
             if source.effect == "damage":
@@ -265,7 +265,7 @@ class BlockedRepair:
             yield _Absence(source, weighted.sum(axis=1) / shares.sum(axis=1), shares.sum(axis=1))
 
     def _pending(self, absence: _Absence, times_s: Floats) -> Floats:
-        """For each time, the expected strikes of one domain before it whose members are still out."""
+        """For each time, the expected number of earlier failure events in one domain whose members are still out."""
         source = absence.source
 
         def strikes_before(limits_s: Floats) -> Floats:
@@ -287,7 +287,7 @@ class BlockedRepair:
         spares = self._spares
         first_disks = np.searchsorted(spares.server_of, spares.servers)
         out, lost, down = np.ones((len(times_s), 1)), np.zeros(len(times_s)), np.zeros(len(times_s))
-        # Sources that take single servers or disks: the servers that they strike, and the probability of being out.
+        # Sources that fail single servers or disks: the affected servers, and the probability of being out.
         singles: list[tuple[npt.NDArray[np.bool_], Floats, bool]] = []
         for absence in self._absences(for_any_group=for_any_group):
             source, pending = absence.source, self._pending(absence, times_s)
@@ -362,7 +362,7 @@ def _sum(first: Floats, second: Floats) -> Floats:
 
 
 def _repeated(distribution: Floats, times: int) -> Floats:
-    """The distribution of the sum of so many independent counts."""
+    """The distribution of the sum of ``times`` independent counts."""
     if not times:
         return np.ones((len(distribution), 1))
     half = _repeated(distribution, times // 2)

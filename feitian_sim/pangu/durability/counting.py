@@ -1,14 +1,13 @@
 """Counting: the rate of incidents times the probability of a loss, which is counted over the table.
 
-A *burst* is one strike that takes several pieces of a group. Where a source has few different strikes (a rack, two
-racks), each is looked up in the table. Where it takes F of N machines, a group is lost with a hypergeometric
-probability.
+A *burst* is one failure event that takes several pieces of a group. If a source has few distinct events (a rack, two
+racks), each is looked up in the table. If it takes F of N machines, a group is lost with a hypergeometric probability.
 
 An *overlap* is a fatal set of pieces that failed one by one, each before the repair of the others. Its rate is the
-integral over the times of the failures, of their rates and of the probabilities that the repairs still wait. This is the
+integral, over the failure times, of their rates and of the probabilities that the repairs are still pending. This is the
 leading order in the probability that a piece is missing; the next order is part of the interval.
 
-Counting knows no outages, and no overlap of a burst with other failures. Its result is then a lower bound.
+Counting ignores outages, and overlaps of a burst with other failures. Its result is then a lower bound.
 """
 
 from __future__ import annotations
@@ -30,9 +29,9 @@ from feitian_sim.pangu.durability.waits import Waits
 from feitian_sim.pangu.redundancy import Redundancy, mask_of
 
 Ints = npt.NDArray[np.int64]
-#: The most strikes of a source that are looked up one by one.
+#: Maximum number of distinct failure events of a source that are enumerated.
 _MOST_STRIKES = 512
-#: The largest share of the next order at which the leading order is taken.
+#: Maximum relative size of the next-order term for which the leading order is accepted.
 _NEXT_ORDER = 0.5
 #: Points of the integral over the age of a failure, and the first as a share of the longest wait.
 _POINTS, _SHORTEST = 8192, 1e-9
@@ -43,7 +42,7 @@ _NUMERICAL = 1e-3
 def counted_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, precision: float, stream: Stream
 ) -> tuple[Losses, str]:
-    """Losses in a span, and what they leave out, which is empty if nothing. Raises :class:`Degenerate`."""
+    """Losses in a span, and a description of what they omit (may be empty). Raises :class:`Degenerate`."""
     destroying = [source for source in sources if source.effect != "outage"]
     single = [source for source in destroying if _takes_one_piece(table, source)]
     bursts = [source for source in destroying if source not in single]
@@ -67,7 +66,7 @@ def counted_losses(
 
 
 def _takes_one_piece(table: PieceTable, source: Source) -> bool:
-    """Whether the source strikes at random times, and no strike takes two pieces of a group."""
+    """Whether the source fails at random times, and no event takes two pieces of a group."""
     return source.is_single and not source.times_s and _is_apart(table, source)
 
 
@@ -86,7 +85,7 @@ def _is_apart(table: PieceTable, source: Source) -> bool:
 
 
 def burst_losses(table: PieceTable, source: Source, precision: float, stream: Stream) -> Losses | None:
-    """The losses of one strike on a table without missing pieces; None if they cannot be counted."""
+    """The losses of one failure event on a table without missing pieces; None if they cannot be counted."""
     if source.taken is not None:
         ways = [math.comb(size, taken) for size, taken in zip(source.sizes.tolist(), source.taken.tolist(), strict=True)]
         if sum(ways) <= _MOST_STRIKES:
@@ -132,7 +131,7 @@ def _looked_up(table: PieceTable, source: Source, taken: Ints, ways: list[int]) 
 
 
 def _exactly(source: Source, count: int, width: int) -> float:
-    """The probability that a strike takes ``count`` given members of ``width``, and not the others."""
+    """The probability that a failure event takes ``count`` given members of ``width``, and not the others."""
     looked_at = np.arange(width)
     chances = source.next_chance(np.zeros(width, dtype=np.int64), looked_at, np.minimum(looked_at, count))
     return float(math.prod(np.where(looked_at < count, chances, 1 - chances).tolist()))
@@ -155,7 +154,7 @@ def _overlaps(
 ) -> Losses:  # fmt: skip
     """The losses by the sources with these numbers, each of which takes one piece at a time."""
     scheme, own = table.scheme, [sources[number] for number in numbers]
-    # Kinds of disks: those that the same sources strike. A piece gets its share of the damage of its disk.
+    # Disks of one kind are affected by the same sources. A piece gets its share of the damage of its disk.
     used = table.pieces_on > 0
     kinds, kind = np.unique(np.stack([one.member[used] >= 0 for one in own], axis=1), axis=0, return_inverse=True)
     pieces = np.bincount(kind.ravel(), weights=table.pieces_on[used])
@@ -165,7 +164,7 @@ def _overlaps(
     rates, repeats = np.unique(np.stack([span.strikes(one) for one in own], axis=1), axis=0, return_counts=True)
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
-        # Orders of so many pieces in which the last one makes the set fatal.
+        # Orderings of ``count`` pieces in which the last one makes the set fatal.
         already = scheme.fatal_sets(count - 1) * (scheme.width - count + 1)
         orders = (scheme.fatal_sets(count) * count - already) * math.factorial(count - 1)
         for strikes, repeat in zip(rates, repeats.tolist(), strict=True):
@@ -197,7 +196,7 @@ class _OverlapIntegral:
         waiting = np.array([[waits.outlasting(one, 1 + at, ages_s) for one in numbers] for at in range(max(1, levels))])
         if waits.is_serial:
             waiting[1:] = 1.0
-        # After a failure that is known sooner than others, the master may see a lower level than the true one.
+        # After a failure that is detected sooner than others, the master may see a lower level than the true one.
         known_s = waits.known_s[numbers]
         is_sooner = (known_s < known_s[np.isfinite(known_s)].max(initial=0.0))[:, np.newaxis]
         least, most = (np.where(is_sooner, pick.accumulate(waiting), waiting) for pick in (np.minimum, np.maximum))
@@ -225,9 +224,9 @@ class _OverlapIntegral:
 def _incidents_per_overlap(
     table: PieceTable, sources: Sequence[Source], waits: Waits, precision: float, stream: Stream
 ) -> Amount:
-    """Incidents for each lost group: the inverse of the number of groups that share a fatal set of devices.
+    """Incidents per lost group: the inverse of the number of groups that share a fatal set of devices.
 
-    Where groups are repaired one by one, only some of them may still wait. The interval then reaches up to 1.
+    If groups are repaired one by one, only some of them may still be waiting. The interval then extends to 1.
     """
     scheme, shares = table.scheme, []
     for source in {one.unit: one for one in sources if one.effect == "loss"}.values():

@@ -36,7 +36,7 @@ Flags = npt.NDArray[np.bool_]
 
 #: The probability of a failure before the next repair, and the share of the choice of its source that stays balanced.
 _BIAS, _BALANCED = 0.75, 0.25
-#: Cycles that are advanced together, rounds of pilot cycles, and the events after which a cycle is given up.
+#: Cycles per batch, rounds of pilot cycles, and the number of events after which a cycle is abandoned.
 _BATCH, _PILOTS, _MOST_STEPS = 8192, 3, 80
 #: The error that cycles may cause by being cut off, or by being long against the horizon, as a share of the estimate.
 _TOLERATED = 0.05
@@ -49,20 +49,20 @@ class _Cycles:
     group: Ints
     now: Floats
     weight: Floats
-    #: The source with fixed times that has struck in the cycle, or -1.
+    #: The scheduled (fixed-time) source that has fired in the cycle, or -1.
     scheduled: Ints
     #: How often each source was chosen in each class of states: [cycles, classes, sources].
     choices: npt.NDArray[np.int8]
-    #: For each source, the probability that its strike of a domain takes this piece first: [cycles, sources, width].
+    #: For each source, the probability that its event in a domain takes this piece first: [cycles, sources, width].
     exposure: Floats
-    #: Whether a strike that takes this piece takes no other.
+    #: Whether a failure event that takes this piece takes no other.
     alone: Flags
     lost: Flags
     #: The source and the step of a piece's failure, and its level then.
     cause: Ints
     step: Ints
     level: Ints
-    #: When a piece's clock began, when the master knows of it, when it is repaired, and when its outage ends.
+    #: When a piece's clock started, when the master detects the failure, when it is repaired, and when its outage ends.
     begun: Floats
     known: Floats
     due: Floats
@@ -80,7 +80,7 @@ class _Cycles:
 def biased_losses(
     table: PieceTable, sources: Sequence[Source], waits: Waits, span: Span, config: DurabilityConfig, stream: Stream
 ) -> Losses:
-    """Losses of the cycles that begin in a span. Raises :class:`Degenerate`."""
+    """Losses of the cycles that start in a span. Raises :class:`Degenerate`."""
     if not any(span.strikes(source).any() for source in sources):
         return Losses()
     sampler = _Sampler(table, sources, waits, span, stream)
@@ -95,7 +95,7 @@ def biased_losses(
             break
     count = len(batches) * batch
     ended = _Cycles(*(np.concatenate([getattr(one, part.name) for one in batches]) for part in fields(_Cycles)))
-    # Cycles begin only while the group is whole.
+    # Cycles start only while the group is whole.
     busy_ratio = sampler.busy_s / sampler.count / (span.bin_s * (span.after - span.first))
     ended.weight *= table.groups / (1 + busy_ratio)
     length_s = sampler.busy_s / sampler.begun if sampler.begun else 0.0
@@ -132,18 +132,18 @@ class _Sampler:
         self._cumulative = [np.r_[0.0, np.cumsum(source.strikes)] for source in sources]
         self._is_scheduled = np.array([bool(source.times_s) for source in sources])
         self._is_damage = np.array([source.effect == "damage" for source in sources])
-        #: Cycles drawn; and sums of their weights: all, times their lengths, and of those that were given up.
+        #: Cycles drawn, and sums of their weights: of all, weighted by length, and of the abandoned ones.
         self.count, self.begun, self.busy_s, self.given_up = 0, 0.0, 0.0, 0.0
 
     def lean_towards(self, lost: _Cycles) -> None:
-        """Choose sources as these cycles did that ended in a loss, by their weights."""
+        """Bias the choice of sources towards those of the cycles that ended in a loss, by their weights."""
         chosen = (lost.choices * lost.weight[:, np.newaxis, np.newaxis]).sum(axis=0)
         totals = chosen.sum(axis=1, keepdims=True)
         shares = np.divide(chosen, totals, out=np.zeros_like(chosen), where=totals > 0)
         self._leaning = (1 - _BALANCED) * shares + _BALANCED / len(self._sources)
 
     def run(self, count: int) -> _Cycles:
-        """Draw so many cycles; returns those that ended in a loss, as they were then."""
+        """Draw ``count`` cycles; returns those that ended in a loss, in their state at the loss."""
         cycles = self._begin(count)
         self.count += count
         self.begun += float(cycles.weight.sum())
@@ -151,7 +151,7 @@ class _Sampler:
         for step in range(1, _MOST_STEPS):
             is_fatal = self._table.scheme.fatal(masks_of(cycles.lost))
             lost.append(cycles[is_fatal & (cycles.weight > 0)])
-            # Russian roulette: cycles that weigh less than the estimate so far go on only by chance, and then weigh more.
+            # Russian roulette: cycles lighter than the running estimate continue only by chance, with a higher weight.
             estimate += float(lost[-1].weight.sum()) / count
             light = np.flatnonzero(cycles.weight < estimate)
             cycles.weight[light] = estimate * (self._stream.uniforms(len(light)) * estimate < cycles.weight[light])
@@ -178,7 +178,7 @@ class _Sampler:
         rows = np.arange(count)
         strikes = np.array([self._span.strikes(source) for source in self._sources])
         chosen = self._choose(cycles, rows, exposure.sum(axis=2) * strikes.sum(axis=1))
-        # Cycles begin more often in the bins in which any source strikes more often.
+        # Cycles start more often in bins in which any source has a higher failure rate.
         shares = strikes / np.maximum(strikes.sum(axis=1, keepdims=True), 1e-300)
         activity = shares.sum(axis=0)
         bins = _picked((shares * activity)[chosen], self._stream)
@@ -197,7 +197,7 @@ class _Sampler:
         if source.is_single and source.unit != "rack":
             return exposure + (members >= 0), alone
         leads = np.zeros(disks.shape, dtype=np.bool_)
-        # For each piece, the probability that a strike of its domain has spared the pieces before the present one.
+        # For each piece, the probability that an event in its domain has spared the pieces before the current one.
         spared = np.ones(disks.shape)
         for column in range(disks.shape[1]):
             together = domains == domains[:, [column]]
@@ -216,7 +216,7 @@ class _Sampler:
         window = until - cycles.now
         exposure = cycles.exposure * ~(cycles.alone & cycles.lost[:, np.newaxis, :])
         expected = exposure.sum(axis=2) * self._strikes_between(cycles.now, until)
-        # Strikes at fixed times lie further apart than a cycle lasts.
+        # Scheduled failures are further apart than a cycle lasts.
         expected[(cycles.scheduled >= 0)[:, np.newaxis] & self._is_scheduled] = 0
         total = expected.sum(axis=1)
         natural = _any_of(total)
@@ -240,7 +240,7 @@ class _Sampler:
         self._fail(cycles, rows, chosen, exposure[rows, chosen], step)
 
     def _strikes_between(self, start: Floats, end: Floats) -> Floats:
-        """Expected strikes of a domain of each source between two times: [cycles, sources]."""
+        """Expected failure events per domain of each source between two times: [cycles, sources]."""
         first, last = (np.minimum((time / self._span.bin_s).astype(np.int64), BINS - 1) for time in (start, end))
         columns = []
         for source, cumulative in zip(self._sources, self._cumulative, strict=True):
@@ -254,7 +254,7 @@ class _Sampler:
         return np.stack(columns, axis=1)
 
     def _choose(self, cycles: _Cycles, rows: Ints, natural: Floats) -> Ints:
-        """The source of a failure in each row, where ``natural`` [rows, sources] is what the weights must stand for."""
+        """Draw the source of a failure in each row; weights correct to the unbiased ``natural`` [rows, sources]."""
         state = 2 * cycles.lost[rows].sum(axis=1) + (cycles.back[rows] < math.inf).any(axis=1)
         biased = self._leaning[state] * (natural > 0)
         chosen = _picked(biased, self._stream)
@@ -265,7 +265,7 @@ class _Sampler:
         return chosen
 
     def _fail(self, cycles: _Cycles, rows: Ints, chosen: Ints, exposure: Floats, step: int) -> None:
-        """Let the chosen source strike in each row, and start the clocks of the pieces that it takes."""
+        """Inject a failure of the chosen source in each row, and start the clocks of the affected pieces."""
         first = _picked(exposure, self._stream)
         for number, source in enumerate(self._sources):
             own = (chosen == number) & (cycles.weight[rows] > 0)
@@ -294,7 +294,7 @@ class _Sampler:
                 self._start_clock(cycles, struck[fresh[:, column]], column, number, step)
 
     def _hit(self, source: Source, members: Ints, first: Ints) -> tuple[Flags, Flags, Floats]:
-        """The pieces that a strike takes, given its ``first``; the pieces in its domain; and the likelihood ratio."""
+        """The pieces that an event takes, given its ``first``; the pieces in its domain; and the likelihood ratio."""
         rows = np.arange(len(first))
         hit = members == members[rows, first, np.newaxis]
         ratio = np.ones(len(first))

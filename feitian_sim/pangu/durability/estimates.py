@@ -126,11 +126,11 @@ class Losses:
 
 
 class Degenerate(Exception):
-    """A method does not serve for this scenario; the message says why."""
+    """A method is not applicable to this scenario; the message gives the reason."""
 
 
 def hazard_of(chance: Amount, trials: float = 1) -> Amount:
-    """-ln P(no loss) in so many independent trials, each of which loses something with probability ``chance``."""
+    """-ln P(no loss) in ``trials`` independent trials, each with loss probability ``chance``."""
 
     def of(probability: float) -> float:
         return math.inf if probability >= 1 else -trials * math.log1p(-probability)

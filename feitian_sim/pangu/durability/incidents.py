@@ -18,17 +18,17 @@ from feitian_sim.pangu.durability.sources import Source
 from feitian_sim.pangu.durability.table import SETS_AT_ONCE, Bits, PieceTable
 
 Ints = npt.NDArray[np.int64]
-#: A source, and the members that it took.
+#: A failure event: its source, and the members that failed.
 Strike = tuple[Source, Ints]
-#: Samples: at least, and at most. Beyond the fewest, passes over the table end after so many pieces.
+#: Minimum and maximum number of samples. Above the minimum, sampling stops once this many pieces were scanned.
 _FEWEST, _MOST, _PIECES = 256, 4096, 400_000_000
 
 
 @dataclass(frozen=True, slots=True)
 class Episode:
-    """The strikes that destroyed a group: the ``earlier`` ones, and the ``last``, which is None if it was damage.
+    """The failure events that destroyed a group: the ``earlier`` ones, and the ``last`` (None for damage).
 
-    ``waiting``: the probability that another group on the same devices still waited for its repair at the last strike.
+    ``waiting``: the probability that another group on the same devices still awaited repair at the last event.
     """
 
     group: int
@@ -53,7 +53,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
 
 
 def _shares(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
-    """The expected 1/K of each episode; 0 as far as an earlier strike was the incident already."""
+    """The expected 1/K of each episode; 0 where an earlier failure event already was the incident."""
     earlier = failed_disks(table, [one.earlier for one in episodes])
     last = failed_disks(table, [() if one.last is None else (one.last,) for one in episodes])
     sets, groups = table.destroyed(earlier | last)
@@ -76,7 +76,7 @@ def _share(waiting: float, before: int, certain: int, possible: int) -> float:
 
 
 def failed_disks(table: PieceTable, sets: Sequence[Sequence[Strike]]) -> Bits:
-    """The disks of up to 64 sets of strikes, with a bit for each set."""
+    """The failed disks of up to 64 sets of failure events, with a bit for each set."""
     by_source: dict[Source, Bits] = {}
     for number, strikes in enumerate(sets):
         for source, members in strikes:

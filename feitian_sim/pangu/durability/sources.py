@@ -1,7 +1,7 @@
-"""Sources of failures: a fault of a scenario as a rate and the disks that one strike takes.
+"""Failure sources: a fault of a scenario as a rate and the disks that one failure event takes.
 
-A source strikes *domains*, each by itself. A domain has *members* (disks, machines or racks), of which a strike takes
-some. Disks that fail one by one are domains of one member. A burst that takes 1 % of the machines is one domain whose
+A source affects *domains* independently. A domain has *members* (disks, machines or racks), some of which fail in each
+event. Disks that fail one by one are domains of one member. A burst that takes 1 % of the machines is one domain whose
 members are all machines.
 """
 
@@ -18,9 +18,9 @@ from feitian_sim.kernel import Stream
 
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
-#: The horizon is cut into so many bins, in each of which a rate is constant.
+#: Number of bins of the horizon; a rate is constant within a bin.
 BINS = 64
-#: A distribution of times is kept as the quantiles at the middles of so many cells.
+#: A distribution of times is stored as the quantiles at the midpoints of this many cells.
 QUANTILES = 4096
 #: The ends of the cells as shares: equal ones, or ever narrower ones towards the tail. A cycle draws each cell as often
 #: as any other, so narrow cells make long times likely: a few of them cause most losses.
@@ -50,17 +50,17 @@ class Source:
     name: str
     effect: Literal["loss", "damage", "outage"]
     unit: Literal["disk", "machine", "rack"]
-    #: Strikes of each domain in each bin of the horizon: float64[BINS].
+    #: Expected failure events per domain in each bin of the horizon: float64[BINS].
     strikes: Floats
     #: The member of each disk, int64[disks], or -1; and the domain of each member, int64[members].
     member: Ints
     domain: Ints
-    #: Members that a strike takes in each domain, int64[domains]; or None, and each is taken with probability ``chance``.
+    #: Members that fail per event in each domain, int64[domains]; if None, each fails with probability ``chance``.
     taken: Ints | None
     chance: float = 1.0
     #: Quantiles of the length of an outage, in the cells :data:`TAILED`: float64[QUANTILES].
     down_s: Floats | None = None
-    #: The times of its strikes, if they are fixed and not random.
+    #: The times of its failure events, if they are scheduled and not random.
     times_s: tuple[float, ...] = ()
     #: Quantiles of the time until a lost member is replaced, as ``down_s``; infinite for never, None for at once.
     replace_s: Floats | None = None
@@ -77,18 +77,18 @@ class Source:
 
     @property
     def is_single(self) -> bool:
-        """Whether each member fails by itself."""
+        """Whether each member fails independently."""
         return len(self.sizes) == len(self.domain) and self.taken is not None
 
     def next_chance(self, domains: Ints, looked_at: Ints, hits: Ints) -> Floats:
-        """The probability that a strike takes one more member, after it took ``hits`` of ``looked_at`` others."""
+        """The probability that an event takes one more member, after it took ``hits`` of ``looked_at`` others."""
         if self.taken is None:
             return np.full(domains.shape, self.chance)
         chances: Floats = np.clip((self.taken[domains] - hits) / np.maximum(self.sizes[domains] - looked_at, 1), 0, 1)
         return chances
 
     def completed(self, hit: Ints, spared: Ints, stream: Stream) -> Ints:
-        """The members of a strike that takes ``hit``, which are of one domain, and does not take ``spared``."""
+        """Draw all members of an event that includes ``hit`` (all in one domain) and excludes ``spared``."""
         if self.is_single:
             return hit
         domain = self.domain[hit[0]]
@@ -110,7 +110,7 @@ class Source:
 
 @dataclass(frozen=True, slots=True)
 class Span:
-    """Bins ``first`` to ``after - 1`` of a horizon: the part for which one table stands."""
+    """Bins ``first`` to ``after - 1`` of a horizon: the part that one table represents."""
 
     horizon_s: float
     first: int = 0
@@ -122,5 +122,5 @@ class Span:
         return self.horizon_s / BINS
 
     def strikes(self, source: Source) -> Floats:
-        """Strikes of each domain of a source in each bin of the span."""
+        """Expected failure events per domain of a source in each bin of the span."""
         return source.strikes[self.first : self.after]

@@ -16,7 +16,7 @@ Ints = npt.NDArray[np.int64]
 #: A bit for each of up to 64 sets of failed disks, by disk: uint64[disks].
 Bits = npt.NDArray[np.uint64]
 SETS_AT_ONCE = 64
-#: Groups that are looked at together: their arrays stay in the processor's cache.
+#: Groups processed per block, so that their arrays stay in the CPU cache.
 _BLOCK = 1 << 14
 
 
@@ -31,7 +31,7 @@ class PieceTable:
 
     @property
     def groups(self) -> int:
-        """Groups."""
+        """Number of groups."""
         return len(self.disks)
 
     @cached_property
@@ -53,7 +53,7 @@ class PieceTable:
             yield first, self.disks[first : first + size].astype(np.int64)
 
     def drawn(self, stream: Stream, count: int) -> Ints:
-        """Numbers of groups, each as likely as any other."""
+        """Group indices drawn uniformly at random."""
         return (stream.uniforms(count) * self.groups).astype(np.int64)
 
     def destroyed(self, failed: Bits) -> tuple[Ints, Ints]:

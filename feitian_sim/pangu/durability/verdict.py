@@ -1,7 +1,7 @@
-"""The verdict on the methods: which of their results can be believed, and which is the answer.
+"""Cross-validation of the methods: which results are reliable, and which one is the answer.
 
-A result is refused if its effective sample is below 100, or if it differs by more than three standard errors from a
-closed form that applies, from the other rare-event method, or from what the plain simulation saw.
+A result is rejected if its effective sample is below 100, or if it differs by more than three standard errors from an
+applicable closed form, from the other rare-event method, or from the plain simulation.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ NAMES: Mapping[Method, str] = {"plain": "plain simulation", "counting": "countin
 class Finding:
     """The result of a method over the horizon.
 
-    ``refused`` says why it cannot be believed, and ``left_out`` what it ignores, so that it is a lower bound.
+    ``refused`` is the reason it was rejected; ``left_out`` names what it ignores, which makes it a lower bound.
     """
 
     method: Method
@@ -32,13 +32,13 @@ class Finding:
 
 
 def markov_mttdl_s(scheme: Redundancy, life_s: float, repair_s: float, *, is_serial: bool) -> float:
-    """The mean time to data loss of one group with exponential lives and repairs, from its birth-death chain.
+    """Mean time to data loss of one group with exponential lifetimes and repairs, from its birth-death chain.
 
     Holds for schemes in which only the number of missing pieces matters.
     """
     total_s, step_s = 0.0, 0.0
     for missing in range(scheme.fewest_fatal):
-        # The mean time from so many missing pieces to one more.
+        # The mean time from ``missing`` missing pieces to one more.
         repairs = (min(missing, 1) if is_serial else missing) / repair_s
         step_s = (1 + repairs * step_s) * life_s / (scheme.width - missing)
         total_s += step_s
@@ -46,10 +46,10 @@ def markov_mttdl_s(scheme: Redundancy, life_s: float, repair_s: float, *, is_ser
 
 
 def judged(findings: Mapping[Method, Finding], closed_form: Amount | None, doubt: float = 0.0) -> dict[Method, Finding]:
-    """The findings, with their refusals. ``closed_form``: the groups that are lost in the horizon, if one applies.
+    """The findings with their rejection reasons. ``closed_form``: groups lost in the horizon, if one applies.
 
-    ``doubt``: the error that the waits for repairs cause, as a share. It widens the intervals of both rare-event methods.
-    They use the same waits, so it has no part in the comparison of the two.
+    ``doubt``: the relative error caused by the repair waits. It widens the intervals of both rare-event methods. They use
+    the same waits, so it is left out when the two are compared.
     """
     verdicts = {}
     for method, one in findings.items():
@@ -64,11 +64,11 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
     assert losses is not None, finding
     if losses.effective < FEWEST_EFFECTIVE:
         return f"its effective sample size is {losses.effective:.0f}, and {FEWEST_EFFECTIVE} are needed"
-    # Each witness: its name, what is compared, our amount and its own, and whether its own is only a lower bound.
+    # Each reference: its name, the quantity compared, our amount, its amount, and whether that is only a lower bound.
     witnesses = [] if closed_form is None else [("the Markov chain", "lost groups", losses.groups, closed_form, False)]
     for other in findings.values():
         if finding.method == "plain" or other is finding or other.losses is None:
-            # The simulation is the model itself: the other methods are held against it, not it against them.
+            # The simulation is the model itself: the other methods are checked against it, not the reverse.
             continue
         name, is_bound = NAMES[other.method], bool(other.left_out)
         own = losses.widened(doubt) if other.method == "plain" else losses
@@ -77,7 +77,7 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
         if other.losses.effective >= FEWEST_EFFECTIVE:
             witnesses.append((name, "lost bytes", own.size_bytes, other.losses.size_bytes, is_bound))
         elif other.method == "plain" and other.losses.size_bytes.value:
-            # A few incidents may lack the large ones, so their bytes refute only a smaller figure.
+            # A few incidents may not include the large ones, so their bytes refute only a smaller estimate.
             witnesses.append((name, "lost bytes", own.size_bytes, other.losses.size_bytes, True))
     for name, what, ours, theirs, is_bound in witnesses:
         below = 0.0 if finding.left_out else theirs.errors_above(ours)
@@ -91,7 +91,7 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
 
 
 def best(findings: Mapping[Method, Finding]) -> Finding | None:
-    """The answer among judged findings: a complete one before a bound, then the simulation, then the more precise."""
+    """The best accepted finding: a complete one before a bound, then the simulation, then the more precise."""
 
     def rank(one: Finding) -> tuple[bool, bool, float]:
         assert one.losses is not None, one

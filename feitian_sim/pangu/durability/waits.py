@@ -24,15 +24,15 @@ from feitian_sim.pangu.durability.table import PieceTable
 Ints = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 
-#: Lets disks fail at one instant, as a strike of the source would, and repairs them. For each restored piece it
-#: gives the group, the pieces that it missed just before, and the seconds since the failure. The table stays as it was.
+#: Fails disks at one instant, as an event of the source would, and repairs them. For each restored piece it returns the
+#: group, the pieces missing just before, and the seconds since the failure. The table is unchanged.
 Probe = Callable[[Ints, Source], tuple[Ints, Ints, Floats]]
 
-#: Probes of each source and level: at least, at most, and the standard error of the mean wait at which they end.
+#: Probes per source and level: minimum, maximum, and the standard error of the mean wait at which probing stops.
 _FEWEST, _MOST, _PRECISE = 3, 24, 0.03
-#: No more than the fewest probes are made once so many pieces were repaired for a source and level.
+#: Probing stops at the minimum once this many pieces were repaired for a source and level.
 _PIECES = 300_000
-#: A single probe serves that has repaired so many pieces; the error of its mean is taken as this share.
+#: One probe suffices if it repaired this many pieces; the error of its mean is taken as this share.
 _LARGE, _ERROR_OF_ONE = 1_000_000, 0.1
 
 
@@ -56,7 +56,7 @@ class Waits:
         """A wait for each source and level, and its likelihood ratio."""
         cells, ratios = drawn_cells(self.cells, stream, len(sources))
         if self.is_serial:
-            # A repair that waits for another one seldom decides a loss: it is drawn as it comes.
+            # A repair that waits for another one seldom decides a loss, so it is drawn without bias.
             later = np.flatnonzero(levels > 1)
             cells[later], ratios[later] = np.searchsorted(self.cells, stream.uniforms(len(later))) - 1, 1.0
         return self.quantiles_s[sources, np.minimum(levels, self.quantiles_s.shape[1]) - 1, cells], ratios
@@ -135,7 +135,7 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
 
 
 def _strike(table: PieceTable, source: Source, group: int, level: int, stream: Stream) -> Ints | None:
-    """Disks of strikes that take ``level`` pieces of a group and leave it readable; None if the drawn ones do not."""
+    """Disks of events that take ``level`` pieces of a group and leave it readable; None if the draw does not."""
     members = source.member[table.disks[group]]
     hit = np.unique(members[stream.permutation(len(members))[:level]])
     is_hit = np.isin(members, hit)
@@ -145,6 +145,6 @@ def _strike(table: PieceTable, source: Source, group: int, level: int, stream: S
     domains = source.domain[hit]
     struck = np.concatenate([source.completed(hit[domains == one], spared, stream) for one in np.unique(domains)])
     if source.taken is not None and len(struck) < source.taken[np.unique(domains)].sum():
-        # A strike takes more members than the group can spare.
+        # One event takes more members than the group can spare.
         return None
     return source.disks_of(struck)

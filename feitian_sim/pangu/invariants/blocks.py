@@ -1,12 +1,12 @@
-"""Invariants of random access files: what a read may return, by what was written, acknowledged and flushed.
+"""Invariants of random access files: what a read may return, given the writes, acks and flushes.
 
-It is judged by a model of each block, written from the promise to clients and not from the platform's code:
+They are checked against a model of each block, derived from the client guarantees and not from the platform's code:
 
-- The client that has the file open reads the last write that it got acknowledged, or one that it began since.
-- When another client opens the file, each block has one of the writes that the clients before have begun: at least the
-  last one that was flushed, and without a crash or a failed disk since, at least the last one that was acknowledged.
-- What such a client has read once is there until the next write.
-- A client whose file another one has opened can neither read it nor write to it any more.
+- The client that has the file open reads its last acknowledged write, or a write that it started later.
+- When another client opens the file, each block holds a write started by an earlier client: no older than the last
+  flushed one and, without a crash or disk failure since, no older than the last acknowledged one.
+- A value that the new client has read stays until the next write.
+- Once another client has opened the file, the previous one can neither read nor write it.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _NEVER = 1 << 62
 
 @dataclass(slots=True)
 class Write:
-    """A write of one block. ``turn``: which of the clients that had the file open, one after the other, has sent it."""
+    """A write of one block. ``turn``: sequence number of the open under which it was sent."""
 
     value: str
     turn: int
@@ -40,7 +40,7 @@ class File:
     turn: int = 0
     opened_ns: int = 0
     blocks: dict[int, list[Write]] = field(default_factory=dict)
-    #: Writes of the present turn, by number.
+    #: Writes under the current open, by number.
     sent: dict[int, list[Write]] = field(default_factory=dict)
     #: Clients and numbers of writes that were sent when another client had the file.
     late: dict[tuple[str, int], None] = field(default_factory=dict)
@@ -62,7 +62,7 @@ class BlocksAreAsWritten(Invariant):
     def __init__(self) -> None:
         super().__init__()
         self.files: dict[str, File] = {}
-        # When a machine crashed or a disk failed last: then writes that were not flushed may be lost.
+        # Time of the last machine crash or disk failure, at which unflushed writes may be lost.
         self._crash_ns = -1
 
     @on("hardware.machine_crashed", "hardware.disk_failed", "hardware.io_failed")
@@ -130,7 +130,7 @@ class BlocksAreAsWritten(Invariant):
 
 
 class FlushedBlocksAreHeld(Invariant):
-    """PG23: the disks of all replicas that count, after each flush and at the end. A read shows only one of them."""
+    """PG23: the disks of all current replicas, after each flush and at the end. A read checks only one."""
 
     id = "PG23"
     name = "pangu.flushed-blocks-durable"
@@ -157,7 +157,7 @@ class FlushedBlocksAreHeld(Invariant):
 
 
 def _last(writes: list[Write], until_ns: int, turn: int) -> int:
-    """The place of the last write that was acknowledged by then in this turn, or else in any; 0 for none."""
+    """Index of the last write acknowledged by ``until_ns`` in this turn, or else in any; 0 for none."""
     acknowledged = [place for place, write in enumerate(writes) if write.acknowledged_ns <= until_ns]
     own = [place for place in acknowledged if writes[place].turn == turn]
     return (own or acknowledged or [0])[-1]

@@ -113,7 +113,7 @@ class AcknowledgedIsEverywhere(Invariant):
 
 
 class GrantsAreDurable(Invariant):
-    """PG5D: versions of leases are durable; PG5 judges versions of replicas."""
+    """PG5D: versions of leases are durable; PG5 checks versions of replicas."""
 
     id = "PG5D"
     name = "pangu.lease-grants-durable"

@@ -1,4 +1,4 @@
-"""Invariant of disk space: what a chunk server reserves for a write or a copy becomes a replica, or is given back."""
+"""Invariant of disk space: space reserved for a write or a copy becomes a replica or is released."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ _WORK = (
 
 
 class ReservedSpaceComesBack(Invariant):
-    """PG30: judged at the end, if nothing was written or copied for a third of the bound.
+    """PG30: checked at the end, if nothing was written or copied for a third of the bound.
 
-    Not judged where other things take space for long: the outputs of jobs, and temporary copies of hot chunks.
+    Not checked if other data holds space for long: the outputs of jobs, and temporary copies of hot chunks.
     """
 
     id = "PG30"
@@ -61,5 +61,5 @@ class ReservedSpaceComesBack(Invariant):
             self.broken(now_ns, f"{fact.server} uses {fact.used_bytes} bytes for replicas of {fact.replica_bytes} bytes")
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only the runs that go on to their end are judged."""
+        """Always true: only runs that continue to their end are checked."""
         return True

@@ -1,14 +1,13 @@
-"""Invariants of dropped replicas: a good one goes only while enough good ones are left, by the disks.
+"""Invariants of replica drops: a good replica is dropped only while enough good ones remain on disk.
 
-A drop is judged twice.
+A drop is checked twice.
 
-When the master decides, the chunk must keep all the copies that it should have, on servers that the master has not
-declared dead. A copy that is not good counts only if the master could not know: it was damaged or lost, and its server's
-report of that has not reached this master. A stale copy never counts, and neither does one that was never stored or that
-this master has ordered dropped.
+When the master decides, the chunk must keep its full number of copies on servers that the master has not declared dead. A
+bad copy counts only if the master could not know: it was damaged or lost, and its server's report has not reached this
+master. A stale copy never counts, nor does one that was never stored or for which this master has sent a drop command.
 
 When the server drops the replica, time has passed and another master may have decided otherwise. So one copy may be
-missing, beside those that faults have destroyed. This also judges drops that no master has ordered.
+missing, beside those that faults have destroyed. This also checks drops that no master requested.
 """
 
 from __future__ import annotations
@@ -28,7 +27,7 @@ Replica = tuple[str, int]
 class _Drops(Invariant):
     """The decisions of masters to drop replicas or pieces, and what each master could know."""
 
-    #: Whether it judges pieces of stripes, or replicas of other chunks.
+    #: Whether it checks pieces of stripes, or replicas of other chunks.
     _of_pieces: ClassVar[bool]
 
     def __init__(self) -> None:
@@ -71,7 +70,7 @@ class _Drops(Invariant):
             if fact.are_lost:
                 self._reported.setdefault(replica, {})[fact.epoch] = None
                 continue
-            # The master cannot tell whether this report is older than what it has heard or ordered before.
+            # The master cannot know whether this report predates its earlier reports or commands.
             for known in (self._reported, self._condemned):
                 if replica in known:
                     known[replica].pop(fact.epoch, None)
@@ -139,7 +138,7 @@ class GoodCopiesStay(_Drops):
     def __init__(self, config: CheckConfig) -> None:
         super().__init__()
         self._least = max(1, config.budget.replicas - 1)
-        # PG18 judges these. While no master is active, the fact of a drop may not know yet that its chunk is coded.
+        # PG18 checks these. While no master is active, the fact of a drop may not yet show that its chunk is coded.
         self._coded: dict[int, None] = {}
 
     @on("pangu.record_chosen")
@@ -157,7 +156,7 @@ class GoodCopiesStay(_Drops):
 
 
 class PiecesStay(_Drops):
-    """PG18: as PG10, for pieces. A piece has one copy, so the one that may be missing is a piece of the stripe."""
+    """PG18: as PG10, for pieces. A piece has one copy, so the tolerance is one missing piece per stripe."""
 
     id = "PG18"
     name = "pangu.no-unsafe-piece-drops"

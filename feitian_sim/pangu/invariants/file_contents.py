@@ -91,7 +91,7 @@ class TreeIsTheLog(Invariant):
             self.broken(now_ns, f"{fact.member} {fact.why} with another tree than its {fact.records} records make")
 
 
-#: For so long the orders to delete replicas may be under way.
+#: How long commands to delete replicas may be in flight.
 _UNDER_WAY_NS = SECOND
 
 
@@ -148,11 +148,11 @@ class FileModel:
         self._places: dict[int, dict[int, tuple[int, str]]] = {}
 
     def sent(self, fact: trace_facts.BytesSent) -> None:
-        """A client sends this content: from now on the chunk may have it."""
+        """Record that a client sent this content: from now on the chunk may contain it."""
         self._sent.setdefault(fact.chunk, {}).update(dict.fromkeys(fact.content.split()))
 
     def acknowledged(self, now_ns: int, fact: trace_facts.BytesAcknowledged) -> str:
-        """This content is acknowledged. Returns what contradicts it; empty when nothing does."""
+        """Record an acknowledgement of this content. Returns a description of any conflict, or an empty string."""
         places = self._places.setdefault(fact.chunk, {})
         for offset, extent in _placed(fact.content, fact.offset_bytes):
             end = offset + _length(extent)
@@ -163,14 +163,15 @@ class FileModel:
         return ""
 
     def read(self, fact: trace_facts.ChunkRead) -> str:
-        """What is wrong with the result of a read; empty when nothing is."""
+        """A description of the error in a read's result; empty if it is correct."""
         part = fact.offset_bytes, fact.end_bytes
         return self.unsent(fact.chunk, fact.content) or self.lacking(fact.chunk, fact.content, *part, fact.began_ns)
 
     def unsent(self, chunk: int, content: str) -> str:
-        """The first extent that no client has sent to the chunk, in words; empty if there is none.
+        """Describe the first extent that no client sent to the chunk; empty if there is none.
 
-        A chunk to which nothing was sent is of the dataset, or a parity: it is one extent that names it.
+        A chunk to which nothing was sent belongs to the dataset or is a parity: it is a single extent that names the
+        chunk.
         """
         extents, sent = content.split(), self._sent.get(chunk)
         if sent is None and len(extents) == 1 and content.startswith((f"{_DATASET}#{chunk}+0:", f"{_PARITY}#{chunk}+0:")):
@@ -179,9 +180,9 @@ class FileModel:
         return f"chunk {chunk} has {strange[0][:_SHOWN]}, which no client sent" if strange else ""
 
     def lacking(self, chunk: int, content: str, begin_bytes: int, end_bytes: int, before_ns: int) -> str:
-        """The first extent acknowledged before ``before_ns`` that is not at its place, in words; empty if there is none.
+        """Describe the first extent acknowledged before ``before_ns`` that is missing; empty if there is none.
 
-        ``content`` begins at ``begin_bytes``. Extents that begin from ``end_bytes`` on do not count (-1: all count).
+        ``content`` starts at ``begin_bytes``. Extents that start at or after ``end_bytes`` are ignored (-1: none is).
         """
         found = dict(_placed(content, begin_bytes))
         for offset, (since_ns, extent) in self._places.get(chunk, {}).items():

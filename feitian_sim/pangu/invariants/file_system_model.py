@@ -1,23 +1,23 @@
 """Sequential model of a file system: directories, files with their sizes and writers, and deleted files.
 
-Paths are relative: ``a``, ``d/a``; directories end in ``/``, and "" is the one that holds them all. A directory comes
-with the first file in it. Beside the results below, an operation on a file that is not there returns "no-node", and one
-that makes a file where something is returns "exists".
+Paths are relative: ``a``, ``d/a``; directories end in ``/``, and "" is the root. A directory is created with its first
+file. Beside the results below, an operation on a missing file returns "no-node", and one that creates a file at an
+existing path returns "exists".
 
-| operation | argument | result |
-|---|---|---|
-| create, delete | path | None |
-| write | (path, size) | None; makes a file with so many bytes |
-| rename, snapshot | (path, new path) | None |
-| undelete | path | None; brings back the file of this path that was deleted last |
-| exists | path | bool |
-| size | path | bytes |
-| truncate | (path, bytes left, client) | None, busy or beyond-end |
-| open | (path, client) | None or busy: from now on nobody else may open or truncate the file |
-| close | (path, client) | None, also when the client did not have it open |
-| names | directory | sorted tuple |
-| make_directory | directory | None |
-| remove_directory | directory | None or not-empty |
+    | operation | argument | result |
+    |---|---|---|
+    | create, delete | path | None |
+    | write | (path, size) | None; creates a file of this size |
+    | rename, snapshot | (path, new path) | None |
+    | undelete | path | None; restores the most recently deleted file of this path |
+    | exists | path | bool |
+    | size | path | bytes |
+    | truncate | (path, bytes left, client) | None, busy or beyond-end |
+    | open | (path, client) | None or busy: from now on no other client may open or truncate the file |
+    | close | (path, client) | None, also when the client did not have it open |
+    | names | directory | sorted tuple |
+    | make_directory | directory | None |
+    | remove_directory | directory | None or not-empty |
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class File(NamedTuple):
 
 
 class Tree(NamedTuple):
-    """The state: the directories, the files by path, and the deleted files of each path, the last one last."""
+    """The state: the directories, the files by path, and the deleted files of each path, most recent last."""
 
     directories: tuple[str, ...] = ()
     files: tuple[tuple[str, File], ...] = ()
@@ -48,7 +48,7 @@ class FileSystem(Deterministic):
     reads = frozenset({"exists", "size", "names"})
 
     def initial(self) -> Tree:
-        """Nothing is there."""
+        """The empty file system."""
         return Tree()
 
     def apply(self, state: Tree, op: str, argument: Any) -> tuple[object, Tree]:

@@ -29,9 +29,9 @@ class Chunk:
     path: str
     version: int = 1
     length_bytes: int = _OPEN
-    #: Files that have it.
+    #: Number of files that reference it.
     files: int = 1
-    #: Whether its blocks can be overwritten, so that it goes on in new versions.
+    #: Whether its blocks can be overwritten, so that it can get new versions after sealing.
     has_blocks: bool = False
 
     def line(self, number: int) -> str:
@@ -48,7 +48,7 @@ class FileTreeModel:
     #: Hashes of the tree, by the number of records.
     sums: dict[int, int] = field(default_factory=dict)
     directories: dict[str, None] = field(default_factory=dict)
-    #: The chunks of each file, as ``number`` or, when a truncation has left the beginning of one, ``number:bytes``.
+    #: The chunks of each file, as ``number`` or, if a truncation left only a prefix, ``number:bytes``.
     files: dict[str, list[str]] = field(default_factory=dict)
     chunks: dict[int, Chunk] = field(default_factory=dict)
     #: All chunk numbers that were ever used.
@@ -199,7 +199,7 @@ class FileTreeModel:
         self._put(chunk.path, [one for one in self._take(chunk.path) if one != str(fact.chunk)])
         return ""
 
-    # Inside
+    # Helpers
 
     def _is_taken(self, path: str) -> bool:
         return path in self.files or f"{path}/" in self.directories
@@ -217,7 +217,7 @@ class FileTreeModel:
         return int(entry.partition(":")[2] or self.chunks[_number(entry)].length_bytes)
 
     def _release(self, entries: list[str]) -> None:
-        """A file has lost these chunks."""
+        """Release a file's references to these chunks."""
         for number in map(_number, entries):
             chunk = self.chunks[number]
             self.sum ^= _hash(chunk.line(number))

@@ -1,6 +1,6 @@
-"""Invariants of Pangu: acknowledged data is kept, reads are right, replicas are spread and restored.
+"""Invariants of Pangu: acknowledged data is kept, reads are correct, replicas are spread and restored.
 
-Most are judged by what the disks hold at the end of the run, compared with what was acknowledged to clients, and not by
+Most compare the contents of the disks at the end of the run with what was acknowledged to clients; they do not rely on
 the state of the masters.
 """
 
@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _REMEDY = "add a load of kind write or append"
 
 _PANGU = ("pangu",)
-#: Operations that must succeed in a healthy cell, those after the first two by the client that has the file for itself.
+#: Operations that must succeed in a healthy cell; those after the first two only for the file's exclusive writer.
 _JUDGED = ("read", "write", "append", "block-read", "block-write", "block-flush")
 
 
@@ -40,7 +40,7 @@ class NothingAcknowledgedIsLost(Invariant):
         self._lost: dict[str, None] = {}
         self._damaged = 0
         self._told = 0
-        # Chunks of which the master has said that it knows no good replica. It keeps the damaged ones.
+        # Chunks for which the master has reported that it knows no good replica. It keeps the damaged ones.
         self._unavailable: dict[int, None] = {}
 
     @on("hardware.disk_failed")
@@ -81,7 +81,7 @@ class NothingWrongIsRead(Invariant):
     id = "PG2"
     name = "pangu.no-corrupt-reads"
     needs = _PANGU
-    #: Reads of blocks are judged by PG14.
+    #: Reads of blocks are checked by PG14.
     surely_with = ("read",)
     claim = "a read returns the acknowledged bytes or an error, never other bytes"
     remedy = "add a load of kind read"
@@ -97,7 +97,7 @@ class NothingWrongIsRead(Invariant):
 
 
 class ReplicasComeBack(Invariant):
-    """PG3: judged at the end of a run whose core was healed."""
+    """PG3: checked at the end of a run whose core was healed."""
 
     id = "PG3"
     name = "pangu.replication-restored"
@@ -142,9 +142,9 @@ class ReplicasComeBack(Invariant):
             # No server of the core has a copy, and nothing was acknowledged: the other replicas were lost before that.
             return
         if self._damaged[fact.chunk] and self._core.isdisjoint(holders):
-            # Damage is beyond the budget, and the core has no good copy to repair from. PG1 judges whether one is left.
+            # Damage is beyond the budget, and the core has no good copy to repair from. PG1 checks whether one is left.
             return
-        # Nobody can repair damage that no read and no scrub has met yet. PG13 judges the scrubs.
+        # Damage that no read or scrub has detected yet cannot be repaired. PG13 checks the scrubs.
         unnoticed = [one for one in fact.believed.split() if one not in (*holders, *self._found.get(fact.chunk, ()))]
         if len(holders) + min(len(unnoticed), self._damaged[fact.chunk]) < min(self._wanted, fact.living_servers):
             where = " ".join(holders) or "no server"
@@ -166,7 +166,7 @@ class ReplicasStandApart(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # Machines that were no choice for part of the run.
+        # Machines that were unavailable for placement during part of the run.
         self._was_absent: dict[str, None] = {}
 
     @on("pangu.server_dead")
@@ -218,7 +218,7 @@ class VersionsOnlyGrow(Invariant):
 
 
 class MastersKnowTheTruth(Invariant):
-    """PG9: judged at the end of a run whose core was healed."""
+    """PG9: checked at the end of a run whose core was healed."""
 
     id = "PG9"
     name = "pangu.chunk-locations-accurate"
@@ -259,7 +259,7 @@ class FilesAreServedAgain(Invariant):
     id = "PG8L"
     name = "pangu.available"
     needs = _PANGU
-    #: The files of other subsystems are judged by what these promise.
+    #: The files of other subsystems are checked against those subsystems' guarantees.
     surely_with = ("read", "write", "append", "mix", "file-history")
     claim = "with a healthy core, new operations on files succeed"
     when: ClassVar[When] = "liveness"
@@ -269,9 +269,9 @@ class FilesAreServedAgain(Invariant):
         assert config.liveness is not None
         self._from_ns = config.liveness.after + config.converge
         self._begun: dict[tuple[str, int], str] = {}
-        # Clients whose histories say more: for them a refusal is a result.
+        # Clients that record a history: for them a rejection is a valid result.
         self._recorded: dict[str, None] = {}
-        # The client to which each file belongs that has one writer; none for a sealed log. Others are refused.
+        # The exclusive writer of each file that has one; none for a sealed log. Other clients are rejected.
         self._writers: dict[str, str] = {}
 
     @on("pangu.record_chosen")

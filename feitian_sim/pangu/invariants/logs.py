@@ -1,6 +1,6 @@
-"""Invariants of log files: what is acknowledged stays in the log, once and in order, and a sealed log stays as it is.
+"""Invariants of log files: acknowledged records stay, once and in order, and a sealed log never changes.
 
-They compare what writers were told with what readers got, record by record.
+They compare the acknowledgements to writers with what readers got, record by record.
 """
 
 from __future__ import annotations
@@ -81,7 +81,7 @@ class SealedLogsStay(Invariant):
 
     @on("pangu.record_chosen")
     def _chosen(self, now_ns: int, fact: trace_facts.RecordChosen) -> None:
-        # Every master tells each record.
+        # Every master emits each record.
         if fact.index <= self._records:
             return
         self._records = fact.index

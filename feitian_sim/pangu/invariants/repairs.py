@@ -1,4 +1,4 @@
-"""Liveness invariant of repairs after a server is cut off: its copies exist, and are of no use to anybody."""
+"""Liveness invariant of repairs after a server is partitioned: its copies exist but are unreachable."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ if TYPE_CHECKING:
 
 
 class LostCopiesAreReplaced(Invariant):
-    """PG3c: PG3 and PG20 count the copies on all machines that are up; this one only those that clients are sent to.
+    """PG3c: PG3 and PG20 count the copies on all machines that are up; this only those served to clients.
 
-    It is judged at the end of a run in which no server has come or gone for the bound.
+    It is checked at the end of a run in which no server has joined or left for the bound.
     """
 
     id = "PG3c"
@@ -68,5 +68,5 @@ class LostCopiesAreReplaced(Invariant):
                 self.broken(now_ns, f"of the {fact.pieces} pieces of stripe {fact.stripe} only {fact.servers} serve")
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only the runs that go on to their end are judged."""
+        """Always true: only runs that continue to their end are checked."""
         return True

@@ -19,9 +19,9 @@ _KNOWN = "has been known to be damaged"
 
 
 class ReplicasHoldThePromise(Invariant):
-    """PG21: every sound replica, when its chunk is sealed, when it is copied, before a drop, and at the end.
+    """PG21: every intact replica, when its chunk is sealed, when it is copied, before a drop, and at the end.
 
-    A replica of an older version may lack acknowledged bytes, unless the master lists it in the end. Parities are
+    A replica of an older version may be missing acknowledged bytes, unless the master lists it in the end. Parities are
     compared with the pieces that they cover (PG19), and blocks of random access files with their writes (PG23).
     """
 

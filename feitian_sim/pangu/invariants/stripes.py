@@ -1,4 +1,4 @@
-"""Invariants of coded data: a stripe is safe before it counts, keeps its pieces, decodes rightly, and is restored."""
+"""Invariants of coded data: a stripe is durable before use, keeps its pieces, decodes, and is repaired."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ class StripesDecode(Invariant):
 
 
 class PiecesComeBack(Invariant):
-    """PG20: as PG3, PG4 and PG9, for stripes; judged at the end of a run whose core was healed."""
+    """PG20: as PG3, PG4 and PG9, for stripes; checked at the end of a run whose core was healed."""
 
     id = "PG20"
     name = "pangu.stripes-repaired"

@@ -1,8 +1,8 @@
-"""Load of random access files for checkers: its clients take turns with a few files, and every value is written once.
+"""History load of random access files: clients take turns with a few files; each value is written once.
 
-A turn opens a file, waiting for the client before if need be, and reads and writes single blocks, one after the other. It
-begins with a read of the whole file, so that what the client before has left is looked at. The facts that checkers need
-come from the client's library (:mod:`feitian_sim.pangu.client.block_file`).
+A turn opens a file, waiting for the previous client if necessary, and reads and writes single blocks in sequence. It
+starts with a read of the whole file, to check what the previous client left. The facts that checkers need come from the
+client's library (:mod:`feitian_sim.pangu.client.block_file`).
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ class BlockHistory:
                 if ends_well:
                     yield from file.close()
                 elif draw.uniform() < 0.5:
-                    # It dies in the middle of a write.
+                    # The client dies in the middle of a write.
                     self._sim.process(self._last_write(number, file))
                 else:
                     yield self._sim.timeout(config.away.sample(self._pauses[number]))

@@ -46,7 +46,7 @@ class WriteLoad(ClientLoad):
 
 
 class ReadLoad(ClientLoad):
-    """Reads of files that are there."""
+    """Reads of existing files."""
 
     kind: Literal["read"]
     read_size: SizeDistribution | None = Field(

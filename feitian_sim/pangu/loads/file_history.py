@@ -1,11 +1,10 @@
-"""History load of Pangu clients: they work on the same few files, and all that they do is recorded.
+"""History load of Pangu clients: they work on the same few files, and every operation is recorded.
 
 All operations are linearizable: one master decides them in the order of its log, and reads the tree only while no other
-can have been elected. A refusal by the file system ("exists", "no-node") is an answer like any other. An operation that
-timed out may have taken effect, or may do so later.
+can have been elected. An error code of the file system ("exists", "no-node") is a result like any other. An operation
+that timed out may have taken effect, or may do so later.
 
-Files get their content as snapshots of one file, which is written before: a write from beginning to end takes effect
-step by step.
+Files get their content as snapshots of one file written in advance, because a whole-file write is not atomic.
 """
 
 from __future__ import annotations
@@ -18,7 +17,7 @@ from feitian_sim.pangu.loads.context import pangu_clients
 from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 
-#: Refusals that are results, because they say what the tree was like.
+#: Error codes that count as results, because they reveal the state of the tree.
 _TELLING = ("no-node", "exists", "not-empty", "busy", "beyond-end")
 #: Operations that change nothing.
 _READS = ("list", "exists", "size", "read")
@@ -76,7 +75,7 @@ class FileHistory(HistoryOfSteps):
         return ""
 
     def outcome(self, op: str, error: Any) -> tuple[str, str]:
-        """See :class:`HistoryOfSteps`. An operation without a refusal may take effect later."""
+        """See :class:`HistoryOfSteps`. An operation that failed without an error code may take effect later."""
         code = getattr(error, "code", None)
         if code in _TELLING:
             return "ok", f"!{code}"

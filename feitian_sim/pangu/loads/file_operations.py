@@ -25,7 +25,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.facts import OperationDropped
 from feitian_sim.workloads.popularity import Chooser
 
-#: Pause of a client whose operation failed without taking time. Without it, refusals would stop the clock.
+#: Backoff after an operation that failed in zero time. Without it, immediate errors would stop the clock.
 _BREATH_NS = SECOND
 
 
@@ -86,7 +86,7 @@ class FileLoad:
 
     @property
     def in_flight(self) -> int:
-        """Operations that have begun and not ended."""
+        """Number of operations that have started and not ended."""
         return self.begun - self.succeeded - self.failed
 
     def _begin(self) -> None:
@@ -230,7 +230,7 @@ class FileLoad:
                 size_bytes: int = yield from client.stat(path)
                 yield from client.truncate(path, int(planned.offset_uniform * size_bytes))
             case "rename":
-                # Nobody else chooses it from now on.
+                # Remove it, so that no other operation chooses it.
                 _, size_bytes = self._written.take(position)
                 yield from client.rename(path, new_path)
                 self._written.add(new_path, size_bytes)
@@ -247,6 +247,6 @@ class FileLoad:
         return self._read
 
     def _files_for(self, planned: Planned) -> bool:
-        # Renaming and deletion leave one file, for those who read.
+        # Renames and deletions leave one file for readers.
         least = 2 if planned.op in ("rename", "delete") else 1
         return planned.op == "write" or self._files_of(planned).count() >= least

@@ -14,7 +14,7 @@ class Files(Protocol):
     """A list of files that may grow."""
 
     def count(self) -> int:
-        """The present number of files."""
+        """The current number of files."""
         ...
 
     def path(self, position: int) -> str:

@@ -17,7 +17,7 @@ class FileClient(Protocol):
         ...
 
     def write_file(self, path: str, size_bytes: int, request_bytes: int | None = None) -> Steps:
-        """Create a file and write it from beginning to end, with requests of so many bytes."""
+        """Create a file and write it sequentially, in requests of ``request_bytes``."""
         ...
 
     def read_file(self, path: str, offset: int = 0, length: int | None = None) -> Steps:
@@ -37,7 +37,7 @@ class FileClient(Protocol):
         ...
 
     def truncate(self, path: str, left_bytes: int) -> Steps:
-        """Keep the first bytes of a file."""
+        """Truncate a file to its first ``left_bytes`` bytes."""
         ...
 
     def snapshot(self, path: str, new_path: str) -> Steps:
@@ -45,11 +45,11 @@ class FileClient(Protocol):
         ...
 
     def undelete(self, path: str) -> Steps:
-        """Bring back a deleted file."""
+        """Restore a deleted file."""
         ...
 
     def open(self, path: str) -> Steps:
-        """Have a file for this client alone to write to."""
+        """Open a file for exclusive writing by this client."""
         ...
 
     def close(self, path: str) -> Steps:

@@ -1,4 +1,4 @@
-"""Wrong requests to Pangu. The fixture is a directory with a file, a sealed log and a random access file."""
+"""Invalid requests to Pangu. The fixture is a directory with a file, a sealed log and a random access file."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, wr
 _BLOCK_BYTES = 4096
 #: More than any cluster holds.
 _TOO_MANY_BYTES = 1 << 60
-#: In place of a code: no master has decided, and one has refused with a text alone.
+#: Placeholder codes: no master has decided; a master rejected the request without an error code.
 _NO_ANSWER, _NO_CODE = "no-answer", "refused"
 
 
 def _with_codes(steps: Steps) -> Steps:
-    """Take steps of a client; its errors become those of a service."""
+    """Run a client operation, converting its errors to :class:`ServiceError`."""
     try:
         return (yield from steps)
     except PanguRefused as refused:

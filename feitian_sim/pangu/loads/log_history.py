@@ -1,8 +1,8 @@
-"""Load of log writers that take logs over from each other, as servers do with the logs of servers that seem dead.
+"""Load of log writers that take over each other's logs, as servers do on failover.
 
-One client writes a log. After a while the next one makes a snapshot of it. Later it recovers the log, reads it, and goes
-on writing, although the one before may be alive and does not know. In the end each log is recovered, read, sealed, and
-read again. Invariants judge what was read (:mod:`feitian_sim.pangu.invariants.logs`).
+One client writes a log. After a while the next one makes a snapshot of it. Later it recovers the log, reads it, and
+continues writing, although the previous writer may be alive and unaware. In the end each log is recovered, read, sealed,
+and read again. Invariants check what was read (:mod:`feitian_sim.pangu.invariants.logs`).
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ class LogHistory:
         return self._problems
 
     def _keep_log(self, log: int) -> Steps:
-        """The life of one log: each client has it for a while, in turn."""
+        """Run one log: each client in turn is its writer for a while."""
         config, path = self.config, f"/{self.name}/log-{log}"
         clients = self._clients[log * config.clients : (log + 1) * config.clients]
         terms = self._context.stream(self.name, f"log-{log}", "term")
@@ -59,7 +59,7 @@ class LogHistory:
             client = clients[turn % len(clients)]
             keep_ns = config.keep.sample(terms)
             yield self._sim.timeout(keep_ns // 2)
-            # It seals what the writer has written, who may go on.
+            # The snapshot seals what has been written; the writer may continue.
             yield from self._until_done(partial(client.snapshot, path, f"{path}.{turn}"))
             yield self._sim.timeout(keep_ns // 2)
             writer = yield from self._take_over(client, path)
@@ -96,7 +96,7 @@ class LogHistory:
             self._problems.append(f"{what} {path} succeeded after the log was sealed")
 
     def _until_done(self, steps: Any) -> Steps:
-        """Try an operation until it succeeds, as a server does that needs its log."""
+        """Retry an operation until it succeeds, like a server that needs its log."""
         while True:
             try:
                 return (yield from steps())

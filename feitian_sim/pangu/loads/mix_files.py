@@ -64,7 +64,7 @@ def _text(path: Path) -> str:
 
 
 def _mix(sizes: Sizes) -> dict[str, Any]:
-    """The mix as a scenario writes it: shares of all operations, and of each one's sizes, with three digits."""
+    """The mix in scenario syntax: shares of the operations and of their sizes, to three digits."""
     total = sum(counts.total() for counts in sizes.values())
     mix: dict[str, Any] = {op: _rounded(counts.total() / total) for op, counts in sizes.items() if counts}
     for op, counts in sizes.items():
@@ -148,7 +148,7 @@ _FILEBENCH_OPS = {
 
 
 class _Thread:
-    """A loop of operations: how many run it, and what it does."""
+    """A Filebench thread: the rate of its loop, and its operations."""
 
     def __init__(self, instances: float) -> None:
         self.rate = instances
@@ -231,7 +231,7 @@ def _bytes(text: str) -> float:
 # COSBench
 
 _XML_COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
-#: Not by a parser of XML: the published samples have ``<`` in attributes, which is none.
+#: Not an XML parser: the published samples have ``<`` in attributes, which is invalid XML.
 _WORK = re.compile(
     r'<work\b[^>]*?type="prepare"[^>]*?config="([^"]*)"|<operation type="(\w+)" ratio="(\d+)" config="([^"]*)"'
 )

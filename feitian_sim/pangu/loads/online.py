@@ -1,7 +1,7 @@
 """Load of online services: small appends to log files, reads and writes anywhere in random access files.
 
-Each client process makes a log file and a random access file of its own first. Everything about an operation is drawn
-when it begins, so that a slow system changes no later draw of an open load.
+Each client process first creates its own log file and random access file. All parameters of an operation are drawn when
+it starts, so that a slow system changes no later draw of an open load.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.workloads.facts import MixDropped, MixRead
 from feitian_sim.workloads.load_driver import Ended, Pace
 from feitian_sim.workloads.traces import TraceAccount
 
-#: Bytes of each write by which a random access file gets its first content.
+#: Size of each write that initially fills a random access file.
 _FILL_BYTES = 1 << 20
 _OPS = ("append", "read", "write", "flush")
 
@@ -65,7 +65,7 @@ class OnlineProcesses:
             self._sim.process(process.make_files())
 
     def _begin(self, worker: int, ended: Ended) -> None:
-        """Draw an operation. A client of a closed load has its own draws, since it begins when its last one ends."""
+        """Draw and start an operation. Each closed-loop client has its own stream, since its timing varies."""
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         draws = self._context.stream(self.name, entity, "operation")
         process = self._processes[worker % len(self._processes)]
@@ -90,7 +90,7 @@ class _Process:
         self._folder = folder
         self._config = config
         self._mix = mix
-        #: Is triggered when the files are there; operations wait for it.
+        #: Triggered when the files exist; operations wait for it.
         self._made = sim.event()
 
     def make_files(self) -> Steps:
@@ -106,7 +106,7 @@ class _Process:
         self._made.succeed()
 
     def _new_blocks(self, path: str) -> Steps:
-        """Create a random access file, and write it once from beginning to end."""
+        """Create a random access file, and fill it sequentially."""
         block_bytes = self._config.block_size
         size_bytes = self._config.file_size - self._config.file_size % block_bytes
         made = yield from self._client.create_blocks(path, size_bytes, block_bytes)
@@ -128,7 +128,7 @@ class _Process:
                 yield self._sim.timeout(SECOND)
 
     def operation(self, op: str, size_bytes: int, place: float) -> Steps:
-        """Carry out an operation; ``place``: the quantile of where it begins in the random access file."""
+        """Execute an operation; ``place``: the quantile of its offset in the random access file."""
         if not self._made.triggered:
             yield self._made
         if op == "append" and self._log is not None:
@@ -146,7 +146,7 @@ class _Process:
 
 
 def _told(operation: Steps, ended: Ended) -> Steps:
-    """Carry out an operation, and say whether it has succeeded."""
+    """Execute an operation, and report whether it succeeded."""
     try:
         yield from operation
     except SimulatedError:

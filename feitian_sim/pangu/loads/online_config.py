@@ -55,7 +55,7 @@ class MixFile(StrictModel):
 
 @dataclass(frozen=True, slots=True)
 class NamedMix:
-    """A mix that a scenario can name: the file that it is from, what it is, and the mix as a scenario writes it."""
+    """A named mix: its source file, a description, and the mix in scenario syntax."""
 
     file: str
     what_it_is: str

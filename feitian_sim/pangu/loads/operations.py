@@ -1,6 +1,6 @@
-"""Operations on files, drawn before it is known whether they can be carried out. Pure.
+"""Operations on files, drawn before it is known whether they can be executed. Pure.
 
-Everything about an operation is drawn when it is planned, from the load's own streams. So a slow system, a dropped
+All parameters of an operation are drawn when it is planned, from the load's own streams. So a slow system, a dropped
 arrival or a retry changes no later draw.
 """
 
@@ -25,7 +25,7 @@ class Planned:
     op: Op
     #: Size of the file or record; None for a read of the whole file.
     size_bytes: int | None
-    #: Quantiles: of the file's popularity, and of the offset at which a read begins or a truncation cuts.
+    #: Quantiles: of the file's popularity, and of the offset of a read or a truncation.
     file_uniform: float
     offset_uniform: float
 
@@ -43,7 +43,7 @@ class Operations:
         """The next operation."""
         op = self._op()
         size = _size_of(self._config, op)
-        # A file has at least one byte: a distribution that begins at 0 must not give operations without content.
+        # At least one byte: a distribution that starts at 0 must not produce empty operations.
         size_bytes = None if size is None else max(1, size.sample(self._streams(f"{op} size")))
         chooses = op != "write"
         file_uniform = self._streams(f"{op} file").uniform() if chooses else 0.0

@@ -1,16 +1,16 @@
-"""Requests about random access files: create, open, and go on when replicas fail.
+"""Requests about random access files: create, open, and reopen after replica failures.
 
-One client at a time has such a file for itself (:mod:`.file_leases`) and sends its writes to all replicas. A chunk's
-version is the fence: it is raised when another client takes the file over, when a replica is left out and when one is
-added. Each time the replicas that go on take the new version, and from then on refuse clients that have an older one.
-Then the log names them (:class:`.log_records.VersionRaised`), and only then does the client learn of the version. So
-nothing is ever acknowledged without a replica that still counts. To open a file costs such a round for each chunk.
+One client at a time has exclusive access to such a file (:mod:`.file_leases`) and sends its writes to all replicas. A
+chunk's version is the fence: it is raised when another client takes the file over, when a replica is excluded and when
+one is added. Each time the remaining replicas take the new version, and from then on reject clients with an older one.
+Then the log names them (:class:`.log_records.VersionRaised`), and only then does the client learn the version. So nothing
+is ever acknowledged without a replica that still counts. Opening a file costs one such round per chunk.
 
-A client goes on only with at least half of the replicas, so with two of three: with one, the next failure could take what
-is acknowledged. Otherwise it waits until the others answer, or are replaced.
+A client continues only with at least half of the replicas, so with two of three: with one, the next failure could lose
+acknowledged data. Otherwise it waits until the others answer or are replaced.
 
-A chunk gets a new replica in the same way: the new server takes the version too, and with it all writes from then on.
-Meanwhile the older blocks are copied to it. It counts as a replica when it is whole.
+A chunk gets a new replica in the same way: the new server takes the version too, and with it all later writes. Meanwhile
+the older blocks are copied to it. It counts as a replica when it is complete.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ from feitian_sim.pangu.master.replica_tracker import ReplicaTracker
 from feitian_sim.pangu.messages import CloneChunk, CloneFailed, Done, Failed, VersionTaken
 from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
 
-#: Called with (order, failure, now) when a copy cannot begin.
+#: Called with (command, failure, now) when a copy cannot start.
 CopyFailed = Callable[[CloneChunk, CloneFailed, int], list[Effect]]
 
 
@@ -49,10 +49,10 @@ class Round:
     """A round in which the replicas of one chunk take a new version."""
 
     version: int
-    #: The servers that are to go on with the chunk.
+    #: The servers that are to keep the chunk.
     servers: tuple[int, ...]
     is_new: bool
-    #: The order to copy the chunk to another server, which takes the version too.
+    #: The command to copy the chunk to another server, which takes the version too.
     copy: Send | None
     #: Servers that have not answered yet.
     waiting: dict[int, None]
@@ -85,7 +85,7 @@ class BlockRequests:
         # Requests that wait for rounds, by ticket, with the number of rounds.
         self._waiting: dict[int, tuple[Any, int]] = {}
         context.is_opening = self.is_busy
-        # Chunks whose present version this master has granted, each with the server to which it is being copied.
+        # Chunks whose current version this master has granted, each with the server to which it is being copied.
         self._granted: dict[int, tuple[int, ...]] = {}
 
     def is_busy(self, chunk: int) -> bool:
@@ -116,7 +116,7 @@ class BlockRequests:
         return effects + self._open_all(ticket, request, now_ns)
 
     def open(self, ticket: int, request: OpenBlocks, now_ns: int) -> list[Effect]:
-        """Give a file to a client, once per token, and fence the client that had it before."""
+        """Grant a file to a client, once per token, and fence the previous holder."""
         self._block_bytes(request.path)
         effects: list[Effect] = []
         if self._files.is_done(request.holder):
@@ -128,7 +128,7 @@ class BlockRequests:
         return effects + self._open_all(ticket, request, now_ns)
 
     def reopen(self, ticket: int, request: ReopenChunk, now_ns: int) -> list[Effect]:
-        """Go on with a chunk without some replicas, or tell how it went on."""
+        """Reopen a chunk without the failed replicas, or return the newer version if it was reopened already."""
         self._files.check_holder(request.path, request.holder, now_ns)
         chunk = request.chunk
         if chunk not in self._context.state.namespace.chunks(request.path):
@@ -185,7 +185,7 @@ class BlockRequests:
     # Rounds
 
     def copy(self, order: Send, now_ns: int) -> list[Effect]:
-        """Have a chunk copied to another server, which takes all new writes meanwhile."""
+        """Copy a chunk to another server, which also receives all new writes meanwhile."""
         command: CloneChunk = order.message
         if command.chunk not in self._rounds:
             effects = self._begin(command.chunk, (), now_ns, order)
@@ -194,7 +194,7 @@ class BlockRequests:
         return self._copy_failed(command, CloneFailed(command.chunk, "its replicas are changing"), now_ns)
 
     def _begin(self, chunk: int, failed: tuple[int, ...], now_ns: int, copy: Send | None = None) -> list[Effect]:
-        """Begin a round, unless no replica is known."""
+        """Start a round, unless no replica is known."""
         context = self._context
         table, known = context.state.chunks, context.locations.servers(chunk)
         length_bytes, floor = int(table.lengths[chunk]), int(table.versions[chunk])
@@ -224,7 +224,7 @@ class BlockRequests:
         return sends
 
     def answered(self, server: int, asked: OpenReplica, reply: object, now_ns: int) -> list[Effect]:
-        """A replica has answered, or has not (``reply`` is None)."""
+        """Handle a replica's reply; ``reply`` is None if there was none."""
         chunk = asked.chunk
         going = self._rounds.get(chunk)
         if going is None or going.version != asked.version or server not in going.waiting:

@@ -1,35 +1,35 @@
 """Requests of writers about chunks: new chunks, leases, versions, sealing.
 
-If a write to a chunk fails, the chunk is not repaired: it is abandoned or sealed, and the file continues in a new one.
-So there are two ways in which a chunk gets a lease:
+If a write to a chunk fails, the chunk is not repaired: it is abandoned or sealed, and the file continues in a new one. So
+there are two ways in which a chunk gets a lease:
 
 - A new chunk has version 1. Its primary learns of the lease before the client does.
-- An open chunk that needs a lease again, or must be sealed without its writer (append), first gets a higher version.
-  The replicas take it, then it is logged, and only then is there a primary under it.
+- An open chunk that needs a lease again, or must be sealed without its writer (append), first gets a higher version. The
+  replicas take it, then it is logged, and only then is there a primary under it.
 
-A replica whose version is ahead of the log has therefore seen no write under that version, whichever master asks. It is
-as good as one that is level with the log. A replica that did not take a logged version is stale. So no version is logged
-that another replica may have from a round that failed: a master uses no version twice, and a chunk of which a replica was
-ahead of the log is sealed.
+A replica whose version is ahead of the log has therefore seen no write under that version, whichever master queries it.
+It is as good as one that is level with the log. A replica that did not take a logged version is stale. So no version is
+logged that another replica may have from a failed round: a master uses no version twice, and a chunk with a replica that
+was ahead of the log is sealed.
 
-A chunk is sealed at the least length among the replicas that took its version. All acknowledged bytes lie below it,
+A chunk is sealed at the minimum length among the replicas that took its version. All acknowledged bytes lie below it,
 since an acknowledged byte is on every replica. The version under which a chunk is sealed is not logged: it had no
 primary, so a replica that did not take it and is long enough holds the same bytes, and may be the last one.
 
 If only one replica answers, it is copied before the chunk is sealed at its length. The others have all acknowledged
-bytes, but may be shorter: sealing would make them stale, and the loss of the one would lose acknowledged bytes. In the
-same way, BookKeeper replicates the last entries of a ledger again before it closes the ledger (Junqueira et al., SIGOPS
+bytes, but may be shorter: sealing would make them stale, and losing that one replica would lose acknowledged bytes. In
+the same way, BookKeeper re-replicates the last entries of a ledger before it closes the ledger (Junqueira et al., SIGOPS
 OSR 2013).
 
 The client of a log file writes to all replicas at once, without a primary (:mod:`.log_requests`). It gets a new chunk
-when every server has made its replica. A server that has taken a higher version, or that has restarted since, refuses
-the client. An acknowledged byte is on ``needed`` of ``n`` replicas, so on at least ``needed - (n - k)`` of any ``k`` of
-them. The chunk is sealed at the length that so many have. For ordinary chunks ``needed`` is ``n``, and this is the least
+when every server has created its replica. A server that has taken a higher version, or has restarted since, rejects the
+client. An acknowledged byte is on ``needed`` of ``n`` replicas, so on at least ``needed - (n - k)`` of any ``k`` of them.
+The chunk is sealed at the length that this many have. For ordinary chunks ``needed`` is ``n``, which gives the minimum
 length.
 
-Some requests need a file that nobody writes to at the moment: a snapshot, a truncation, a change of its name or of its
-writer. The master first seals the open chunk in the same way, which ends every lease on it (GFS, section 3.4), and then
-handles the request again.
+Some requests need a file without a write in progress: a snapshot, a truncation, a change of its name or of its writer.
+The master first seals the open chunk in the same way, which ends every lease on it (GFS, section 3.4), and then handles
+the request again.
 """
 
 from __future__ import annotations
@@ -63,16 +63,16 @@ from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
 from feitian_sim.pangu.suspects import SuspectList
 from feitian_sim.pangu.trace_facts import ChunkClosed, LeaseGranted
 
-#: The ticket of a request of the master itself, whose reply nobody gets.
+#: The ticket of an internal request of the master; its reply is discarded.
 NO_TICKET = 0
-#: Why replicas are asked to take a version: the chunk is new; its lease is renewed; its version is raised, to go on or to
-#: be sealed; or no replica is known, and all servers are asked.
+#: Reason for a version round: the chunk is new; its lease is renewed; its version is raised, to continue writing or to
+#: seal it; or no replica is known, and all servers are queried.
 GrantWhy = Literal["new", "renew", "raise", "seal", "look"]
 
 
 @record
 class SealOpenChunk:
-    """The master to itself: seal the open chunk of a file."""
+    """Internal request of the master: seal the open chunk of a file."""
 
     path: str
 
@@ -91,7 +91,7 @@ class Grant:
     tickets: list[tuple[int, Any]]
     #: Length at each server that took the version.
     taken: dict[int, int] = field(default_factory=dict)
-    #: Whether a server may have a replica and has not said so.
+    #: Whether a server may have a replica that it has not reported.
     in_doubt: bool = False
     #: Whether a replica had taken a version before that was not logged.
     was_ahead: bool = False
@@ -111,32 +111,32 @@ class ChunkRequests:
         self._context = context
         self._stream = stream
         self._replicas = replicas
-        # Called with (ticket, request, now) when the chunk is closed for which the request has waited.
+        # Called with (ticket, request, now) once the chunk that the request waited for is closed.
         self._handle_again = handle_again
         self._grants: dict[int, Grant] = {}
-        # So long after the end of a lease no write goes on under it: a write session may begin at its very end.
+        # Writes under a lease may continue this long after it ends: a write session may start at its very end.
         config = context.config
         self._last_turn_ns = config.lease + 2 * config.client.call_deadline
-        # Until then writes may go on under leases of the previous master.
+        # Until then writes may continue under leases of the previous master.
         self._alone_ns = now_ns + config.lease + self._last_turn_ns
         # By then every server that is up has registered.
         self._told_ns = now_ns + 2 * config.heartbeat.every
-        # Rounds for log files: from then on they wait for no more servers than they need.
+        # Deadlines of rounds for log files, after which they wait only for the servers that they need.
         self._due_ns: dict[int, int] = {}  # by chunk
         # Open chunks of log files that cannot be repaired or moved before they are sealed: when to try.
         self._to_seal: dict[int, int] = {}
-        # Open chunks of which one replica alone answered, each with its version then: copied first, then sealed.
+        # Open chunks with only one responding replica, each with its version then: copied first, then sealed.
         self._to_copy: dict[int, int] = {}
-        # The last version of each open chunk that servers were asked to take, whether it was logged or not.
+        # The last version of each open chunk that was sent to servers, whether it was logged or not.
         self._tried: dict[int, int] = {}
         # Servers that did not answer: no new chunk is placed on them for a while, until the heartbeats say more.
         self._suspects = SuspectList(context.config.client.avoid)
 
     def is_being_written(self, chunk: int, now_ns: int) -> bool:
-        """Whether a client may be writing to the chunk: then it is not cloned.
+        """Whether a client may be writing to the chunk, in which case it is not cloned.
 
-        A clone of an open chunk would lack what a writer adds under a lease of the previous master, or in a write
-        session that outlives its lease. It would still count as a replica when the chunk is sealed.
+        A clone of an open chunk would miss what a writer adds under a lease of the previous master, or in a write session
+        that outlives its lease. It would still count as a replica when the chunk is sealed.
         """
         if bool(self._context.state.chunks.sealed[chunk]) or self._must_be_copied(chunk):
             return False
@@ -151,7 +151,7 @@ class ChunkRequests:
     def add(self, ticket: int, request: AddChunk, now_ns: int) -> list[Effect]:
         """Add a chunk at a position of the file. Unsealed chunks from there on are abandoned."""
         beyond = self._context.state.namespace.chunks(request.path)[request.position :]
-        # Refused before anything is logged.
+        # Rejected before anything is logged.
         if beyond and self._context.state.chunks.sealed[beyond].any():
             raise NamespaceError(f"{request.path} has a sealed chunk at position {request.position}")
         effects: list[Effect] = []
@@ -178,7 +178,7 @@ class ChunkRequests:
         leaving = not self._context.view.accepting[list(servers)].all()
         must_seal = request.full == chunk or leaving or any(server in request.exclude for server in servers)
         if must_seal or lease is None or servers != lease.servers:
-            # With fewer replicas than there should be a writer's next bytes would be as unsafe as the last.
+            # Seal an under-replicated chunk, or the writer's next bytes would be under-replicated too.
             must_seal = must_seal or lease is not None or len(servers) < self._context.replicas
             return self._raise(ticket, request, chunk, servers, now_ns, seal=must_seal)
         if lease.until_ns - now_ns > self._context.config.lease // 2:
@@ -186,8 +186,7 @@ class ChunkRequests:
         return self._start(chunk, "renew", request, ticket, lease.version, servers, servers[:1], now_ns)
 
     def close(self, ticket: int, request: Any, now_ns: int) -> list[Effect] | None:
-        """Seal the open chunk of the file ``request.path``, and then handle the request again; None: it has no such
-        chunk."""
+        """Seal the open chunk of ``request.path``, then handle the request again; None if no chunk is open."""
         chunk = self.open_chunk(request.path)
         if chunk is None:
             return None
@@ -208,11 +207,11 @@ class ChunkRequests:
     # Chunks of log files
 
     def is_in_round(self, chunk: int) -> bool:
-        """Whether servers are being asked to take a version of the chunk."""
+        """Whether a version round for the chunk is in progress."""
         return chunk in self._grants
 
     def finish_log_chunk(self, request: ExtendLog | SealLog, now_ns: int) -> list[Effect]:
-        """Seal a chunk at the length that its writer has acknowledged, without the replicas that lack some of it."""
+        """Seal a chunk at the length that its writer has acknowledged, dropping replicas that are incomplete."""
         if request.length_bytes:
             return self._finish(request.finished, request.length_bytes, request.failed, now_ns)
         return self._context.log(ChunkAbandoned(request.path, request.finished))
@@ -261,7 +260,8 @@ class ChunkRequests:
         holders = self._context.locations.servers(chunk)
         effects.append(Emit(ChunkClosed(chunk, length_bytes, self._names(holders))))
         if is_direct and not holders and not self._context.settled:
-            # The writer of a log has found a new master before the servers have, which will take stock of the chunk.
+            # The log's writer reached a new master before the servers did; the master checks the chunk once it is
+            # settled.
             return effects
         return effects + self._replicas.sealed(chunk, now_ns)
 
@@ -272,8 +272,8 @@ class ChunkRequests:
     def _end_lease(self, chunk: int, now_ns: int) -> None:
         """End the lease of a chunk that is sealed.
 
-        A server that registered before the first write reached it had no replica to report. So it is not counted, and
-        may have one all the same.
+        A server that registered before the first write reached it had no replica to report. So it is not counted, but may
+        have one.
         """
         context = self._context
         lease, holders = context.leases.end(chunk), context.locations.servers(chunk)
@@ -284,7 +284,7 @@ class ChunkRequests:
     # Rounds of NewVersion
 
     def answered(self, server: int, asked: NewVersion, reply: object, now_ns: int) -> list[Effect]:
-        """A replica has answered, or has not (``reply`` is None)."""
+        """Handle a replica's reply; ``reply`` is None if there was none."""
         if reply is None:
             self._suspects.failed((server,), now_ns)
         else:
@@ -301,7 +301,7 @@ class ChunkRequests:
         return self._go_on(asked.chunk, grant, now_ns)
 
     def _go_on(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """End a round when all servers have answered, or when it has waited long enough and some may be missing."""
+        """End a round when all servers have answered, or when its deadline has passed and enough have."""
         if grant.waiting:
             if now_ns < self._due_ns.get(chunk, now_ns + 1) or self._acknowledged_bytes(chunk, grant) is None:
                 return []
@@ -344,7 +344,7 @@ class ChunkRequests:
         )
 
     def _end_direct(self, chunk: int, grant: Grant) -> list[Effect]:
-        """The client may write when every replica is made: one made later would not know of a version between."""
+        """Let the client write once every replica exists: one created later could miss a version change."""
         state = self._context.state
         silent = [self._context.view.names[server] for server in grant.servers if server not in grant.taken]
         if silent:
@@ -371,7 +371,7 @@ class ChunkRequests:
         return self._seal_and_go_on(chunk, grant, took, now_ns)
 
     def _looked(self, chunk: int, grant: Grant, took: tuple[int, ...], now_ns: int) -> list[Effect]:
-        """All reachable servers were asked: the replicas found are the chunk. If all deny having one, it is abandoned."""
+        """After querying all reachable servers, adopt the replicas found. If none has one, abandon the chunk."""
         for server in took:
             self._context.locations.add(chunk, server)
         if took:
@@ -386,13 +386,13 @@ class ChunkRequests:
         return [effect for waiting in grant.tickets for effect in self._handle_again(*waiting, now_ns)]
 
     def _must_be_copied(self, chunk: int) -> bool:
-        """Whether one replica alone can end an open chunk. It took a version, so nobody can write to the chunk now."""
+        """Whether an open chunk must be copied before sealing. Its only replica took a version that fences writers."""
         return self._to_copy.get(chunk) == int(self._context.state.chunks.versions[chunk])
 
     def _may_have_nothing(self, chunk: int, now_ns: int) -> bool:
-        """Whether a chunk without a reachable replica cannot have anything acknowledged.
+        """Whether a chunk without a reachable replica is certain to hold no acknowledged data.
 
-        Acknowledged bytes are on several servers. At least one of these has been asked, unless all of them are away or
+        Acknowledged bytes are on several servers. At least one of these has been queried, unless all of them are down or
         have lost their disks.
         """
         context = self._context
@@ -414,12 +414,12 @@ class ChunkRequests:
             if grant.in_doubt or not self._context.hears_all:
                 failed = Failed(f"too few replicas of chunk {chunk} answer to know its length", final=False)
                 return [Reply(ticket, failed) for ticket, _ in grant.tickets]
-            # The others are lost for good. What is left is the best that there is.
+            # The others are lost for good. Keep the longest remaining replica.
             length_bytes = max(grant.taken.values())
         if not length_bytes and chunk in self._context.state.chunks.direct:
             return self._context.log(ChunkAbandoned(grant.path, chunk)) + self._handle_all_again(grant, now_ns)
         took = tuple(server for server in took if grant.taken[server] >= length_bytes)
-        # Also a server that has registered during the round: it was not asked, and its replica may be too short.
+        # Including servers that registered during the round: they were not queried, and their replicas may be too short.
         for server in dict.fromkeys((*grant.servers, *self._context.locations.servers(chunk))):
             if server not in took:
                 self._context.locations.remove(chunk, server)
@@ -433,7 +433,7 @@ class ChunkRequests:
         return effects + self._handle_all_again(grant, now_ns)
 
     def _copy_first(self, chunk: int, grant: Grant, now_ns: int) -> list[Effect]:
-        """Have the only replica that answers copied. The requests are refused until then, and come again."""
+        """Copy the only responding replica. Until then the requests are rejected, and clients retry."""
         self._to_copy[chunk] = int(self._context.state.chunks.versions[chunk])
         self._context.repair.avoid(chunk, (server for server in grant.servers if server not in grant.taken))
         self._context.repair.add([chunk], now_ns)
@@ -497,7 +497,7 @@ class ChunkRequests:
     ) -> list[Effect]:
         context = self._context
         if not servers and context.settled and context.hears_all and not self._must_be_copied(chunk):
-            # It was logged, and the master died before it told any server: no server has anything of it.
+            # The chunk was logged, but the master died before notifying any server: no server has any of it.
             return context.log(ChunkAbandoned(request.path, chunk)) + self._handle_again(ticket, request, now_ns)
         version = self._tried[chunk] = max(int(context.state.chunks.versions[chunk]), self._tried.get(chunk, 0)) + 1
         if not servers and self._may_have_nothing(chunk, now_ns):

@@ -29,7 +29,7 @@ _FIRST_ROWS = 1024
 
 @record
 class BlockChunk:
-    """Chunk of a random access file: what the log says of it, beside what it says of every chunk.
+    """The additional logged state of a chunk of a random access file.
 
     All replicas have the same length, whether they have seen the last writes or not. So the log names the servers whose
     replicas count: those that took the version.
@@ -59,7 +59,7 @@ class ChunkTable:
         self._unplaced: dict[int, None] = {}
         #: Open chunks whose client writes to all replicas itself, each with its file.
         self.direct: dict[int, str] = {}
-        # Chunks that several files have since a snapshot: how many beside the first.
+        # Chunks shared by several files after a snapshot: the number of references beyond the first.
         self._shared: dict[int, int] = {}
         self._version: Column = np.zeros(_FIRST_ROWS, dtype=np.int8)
         self._length: Column = np.zeros(_FIRST_ROWS, dtype=np.int32)
@@ -161,12 +161,12 @@ class ChunkTable:
         self.raised.append(chunk)
 
     def share(self, chunks: Collection[int]) -> None:
-        """Another file has these chunks too."""
+        """Add a reference from another file to each of these chunks."""
         for chunk in chunks:
             self._shared[chunk] = self._shared.get(chunk, 0) + 1
 
     def remove(self, chunk: int) -> list[int]:
-        """A file has lost a chunk. Returns the chunks that are not needed any more: none, this one, or its stripe."""
+        """Drop a file's reference to a chunk. Returns the chunks no longer needed: none, this one, or its stripe."""
         others = self._shared.pop(chunk, 0)
         if others > 1:
             self._shared[chunk] = others - 1
@@ -219,9 +219,9 @@ class ChunkTable:
 
 
 class Locations:
-    """The known locations of good replicas: for each chunk a row of servers, none of them twice.
+    """The known locations of good replicas: for each chunk a row of distinct servers.
 
-    ``width``: the replicas of a chunk; ``servers``: how many servers there are at most.
+    ``width``: the replicas of a chunk; ``servers``: the maximum number of servers.
     """
 
     def __init__(self, width: int, servers: int = 1 << 31) -> None:
@@ -230,17 +230,16 @@ class Locations:
         self._live = np.zeros(_FIRST_ROWS, dtype=np.int8)
         #: Replicas on silent servers, which may come back.
         self._absent = np.zeros(_FIRST_ROWS, dtype=np.int8)
-        # When each chunk was last placed, sealed or cloned, or got a version, in order: a report on its way may not
-        # include that yet.
-        # A plain dictionary would look for its first entry past all those that were removed.
+        # When each chunk was last placed, sealed or cloned, or got a version, in order: a report in flight may not
+        # include that yet. A plain dictionary would scan past all removed entries to find its first one.
         self._touched_ns: OrderedDict[int, int] = OrderedDict()
-        # Replicas on each server: most questions about one server need no more than their number.
+        # Number of replicas on each server: most queries about one server need only this.
         self._held: dict[int, int] = {}
         #: Chunks whose replicas have changed, for an observer that empties the list; None while there is none.
         self.changed: list[int] | None = None
 
     def cover(self, rows: int) -> None:
-        """Have a row for every chunk below ``rows``."""
+        """Ensure that there is a row for every chunk below ``rows``."""
         if rows > len(self._live):
             self._servers = grown(self._servers, rows, _NOWHERE)
             self._live = grown(self._live, rows)
@@ -257,13 +256,13 @@ class Locations:
         return self._absent[:count]
 
     def touch(self, chunk: int, now_ns: int) -> None:
-        """The chunk was placed, sealed or cloned now, or got a version."""
+        """Record that the chunk was placed, sealed or cloned now, or got a version."""
         self.cover(chunk + 1)
         self._touched_ns[chunk] = now_ns
         self._touched_ns.move_to_end(chunk)
 
     def untouched_since(self, chunks: Ints, time_ns: int) -> npt.NDArray[np.bool_]:
-        """Mask of the chunks that were not touched after ``time_ns``, which is never before the last one asked for."""
+        """Mask of the chunks not touched after ``time_ns``, which must not decrease between calls."""
         touched = self._touched_ns
         while touched and touched[oldest := next(iter(touched))] <= time_ns:
             del touched[oldest]
@@ -340,7 +339,7 @@ class Locations:
         self._held = dict(enumerate(np.sum(held, axis=0).tolist()))
 
     def _note(self, chunks: Collection[int], server: int, more: int) -> None:
-        """``server`` holds so many more of these chunks."""
+        """Change the replica count of ``server`` by ``more``, and mark these chunks as changed."""
         self._held[server] = self._held.get(server, 0) + more
         if self.changed is not None:
             self.changed.extend(chunks)
@@ -420,7 +419,7 @@ class Locations:
         self._note(chunks[picked].tolist(), server, len(picked))
 
     def set_absent(self, chunks: Ints, change: int) -> None:
-        """More (or fewer) replicas of distinct ``chunks`` are on silent servers."""
+        """Adjust by ``change`` the number of replicas on silent servers, for each of the distinct ``chunks``."""
         self._absent[chunks] += change
 
 

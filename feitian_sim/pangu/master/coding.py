@@ -1,17 +1,18 @@
-"""Background coding: replicated chunks that are final become stripes (Huang et al., ATC 2012, sec. 4.2). Pure.
+"""Background erasure coding: final replicated chunks become stripes (Huang et al., ATC 2012, sec. 4.2). Pure.
 
 A chunk of an ordinary file is final when it is sealed, and a chunk of a log when the log is. Chunks of random access
 files are never final. After ``coding.delay``, k final chunks of about equal length form a stripe, whichever files they
-are of. Fewer than k wait for more, and stay replicated.
+belong to. Fewer than k wait for more, and stay replicated.
 
-1. The master logs the numbers of the parities, so that no later master uses them again.
-2. The placement chooses a server for each piece. A chunk that has a replica on one of them keeps that one.
-3. The server of the first parity reads the chunks, and stores every piece on its server
-   (:mod:`feitian_sim.pangu.chunkserver.stripe_coding`).
-4. When all pieces are synced, the master logs the stripe. The orders to drop the other replicas wait for this record.
+- Step 1: the master logs the numbers of the parities, so that no later master reuses them.
+- Step 2: the placement chooses a server for each piece. A chunk that has a replica on one of them keeps that one.
+- Step 3: the server of the first parity reads the chunks, and stores every piece on its server
+  (:mod:`feitian_sim.pangu.chunkserver.stripe_coding`).
+- Step 4: when all pieces are synced, the master logs the stripe. The commands to drop the other replicas wait for this
+  record.
 
-Before that record the chunks are replicated as ever, and the new pieces count for nothing. So an attempt can be given up
-at any step, and a new master begins it again. What it has left on disks is collected as orphaned replicas are.
+Before that record the chunks stay replicated, and the new pieces do not count. So an attempt can be aborted at any step,
+and a new master restarts it. Its leftovers on disks are collected like orphaned replicas.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ from feitian_sim.pangu.stripe_facts import CodingFailed, StripeCoded
 from feitian_sim.pangu.stripe_messages import NONE, EncodeStripe, StripeEncoded, StripePlace
 from feitian_sim.pangu.suspects import SuspectList
 
-#: The deadline of an attempt allows this many times the time that its bytes take at the rate of coding.
+#: The timeout of an attempt, as a multiple of the time that its bytes take at the coding rate.
 _PATIENCE = 10
 
 
@@ -61,7 +62,7 @@ class Coder:
         self._final_seen = 0
         # Final chunks that are not coded yet: since when they are known to be final.
         self._since_ns: dict[int, int] = {}
-        # Chunks that wait for the delay, and for another try: when each is due, in order of time.
+        # Chunks that wait for the delay, and for a retry: when each is due, in order of time.
         self._delayed: deque[tuple[int, int]] = deque()
         self._put_off: deque[tuple[int, int]] = deque()
         # Chunks that are due, by the power of two of their length: a parity is less than twice as long as any of them.
@@ -72,7 +73,7 @@ class Coder:
 
     @property
     def next_due_ns(self) -> int | None:
-        """Next time at which a chunk is due; None when none waits for its time."""
+        """Next time at which a chunk is due; None if none is waiting."""
         return min((queue[0][0] for queue in (self._delayed, self._put_off) if queue), default=None)
 
     def open_since(self) -> Iterator[int]:
@@ -91,14 +92,14 @@ class Coder:
         return [order.stripe.chunks[order.targets.index(server)] for order in orders]
 
     def doubt(self, server: int, chunks: tuple[int, ...] | None = None) -> None:
-        """A server may have lost these chunks, or any: no stripe is made that relies on them."""
+        """A server may have lost these chunks (None: any); invalidate the attempts that rely on them."""
         for attempt in self._running.values():
             order = attempt.order
             if server in order.targets:
                 attempt.in_doubt |= chunks is None or order.stripe.chunks[order.targets.index(server)] in chunks
 
     def go_on(self, now_ns: int) -> list[Effect]:
-        """After every input of a settled master: begin what can begin. Repair goes first."""
+        """Start the attempts that can start; called after every input of a settled master. Repair goes first."""
         for chunk in self._table.final[self._final_seen :]:
             if self._is_replicated(chunk) and chunk not in self._since_ns:
                 self._since_ns[chunk] = now_ns
@@ -182,7 +183,7 @@ class Coder:
         return context.log(ChunksReserved(parities.stop), send)
 
     def ended(self, order: EncodeStripe, reply: object, now_ns: int) -> list[Effect]:
-        """The encoder has answered; ``reply`` is None when it has not."""
+        """Handle the encoder's reply; ``reply`` is None if there was none."""
         context, stripe = self._context, order.stripe
         attempt = self._running.pop(stripe.chunks[self._code.data_count])
         data = list(stripe.chunks[: self._code.data_count])

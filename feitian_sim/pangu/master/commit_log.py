@@ -42,7 +42,7 @@ class CommitLog:
             self._log.read(say, self._lost)
 
     def end(self) -> None:
-        """The term is over: calls that are held are dropped."""
+        """End the term, dropping the held calls."""
         self._ended = True
         self._held.clear()
 

@@ -31,8 +31,7 @@ class MasterContext:
     """The state of one master incarnation. All but ``state`` is volatile, and is learned again by the next master."""
 
     config: PanguConfig
-    #: What the log replicates. Only :meth:`log` changes it, so it is always the state of all records logged, chosen or
-    #: not.
+    #: The replicated state. Only :meth:`log` changes it, so it always reflects all records logged, chosen or not.
     state: MasterState
     #: Replicas that count: of the chunk's version and, once it is sealed, of its whole length, as far as servers
     #: reported.
@@ -45,22 +44,22 @@ class MasterContext:
     #: A chunk waits for repair or is being cloned, never both.
     repair: RepairPlanner
     detector: FailureDetector
-    #: The epoch of this master, larger than that of every master before it. Every command carries it, and chunk servers
-    #: refuse commands with an epoch lower than the highest they have seen.
+    #: The epoch of this master, larger than that of every earlier master. Every command carries it, and chunk servers
+    #: reject commands with an epoch lower than the highest they have seen.
     incarnation: int
     #: The policy's second instance, which places stripes; without a code, the first.
     stripe_policy: PlacementPolicy
     #: The locations by stripe; None without a code.
     stripes: StripeLocations | None
-    #: The chunks that a server was ordered to store, and that count only when it has answered.
+    #: The chunks that a server was commanded to store, and that count only when it has answered.
     coming_to: Callable[[int], list[int]] = lambda _: []
-    #: Called with a server that may have lost something, and with the chunks where it is known which.
+    #: Called with a server that may have lost data, and with the affected chunks if they are known.
     doubt: Callable[..., object] = lambda *_: None
     #: Servers that have registered with this incarnation and were not declared dead since.
     registered: dict[int, None] = field(default_factory=dict)
     #: Servers that were added and have not registered yet.
     joining: dict[int, None] = field(default_factory=dict)
-    #: By new chunk: servers that were told to make its replica and have not answered yet.
+    #: By new chunk: servers that were commanded to create its replica and have not answered yet.
     making: dict[int, dict[int, None]] = field(default_factory=dict)
     #: Whether the replicas of a chunk of a random access file are just taking a new version.
     is_opening: Callable[[int], bool] = lambda _: False
@@ -89,7 +88,7 @@ class MasterContext:
         return 1 if self.state.chunks.is_coded(chunk) else self.config.replicas
 
     def lacking(self, chunks: slice | Ints = slice(None)) -> Counts:
-        """Copies that each of these chunks lacks; negative where it has too many."""
+        """Missing copies of each of these chunks; negative if it has too many."""
         table = self.state.chunks
         lacking: Counts = table.wanted(self.config.replicas, chunks) - self.locations.live(table.count)[chunks]
         return lacking
@@ -99,7 +98,7 @@ class MasterContext:
         return int(self.lacking(chunks).clip(min=0)[self.state.chunks.complete(chunks)].sum())
 
     def group(self, chunk: int) -> tuple[int, ...]:
-        """The servers that the rule of placement is about: those of the replicas of a chunk, or of its whole stripe."""
+        """The servers to which the placement rule applies: those of a chunk's replicas, or of its whole stripe."""
         if self.stripes is not None and self.state.chunks.is_coded(chunk):
             return self.stripes.servers(chunk)
         return self.locations.servers(chunk)
@@ -126,15 +125,15 @@ class MasterContext:
         return effects
 
     def drop(self, server: int, chunks: tuple[int, ...]) -> Send:
-        """The order to a server to drop replicas. If it does not arrive it is repeated (:mod:`.orphaned_replicas`)."""
+        """The command to a server to drop replicas. It is retried if it is lost (:mod:`.orphaned_replicas`)."""
         self.doubt(server, chunks)
         return Send(server, DropReplicas(chunks, self.incarnation), self.config.client.call_deadline)
 
     def clone_without_use(self, server: int, chunk: int, reply: object, now_ns: int) -> list[Effect]:
-        """A clone has ended (``reply`` is None without an answer) and gave no replica that counts.
+        """Clean up after a clone that produced no counted replica (``reply`` is None without an answer).
 
-        A copy that was made all the same is dropped. If only the answer was lost, the copy may exist and is an orphan.
-        Neither holds for a server that has meanwhile reported a replica that counts.
+        A copy that was made anyway is dropped. If only the answer was lost, the copy may exist and is an orphan. Neither
+        applies to a server that has meanwhile reported a replica that counts.
         """
         if self.state.chunks.knows(chunk) and server in self.locations.servers(chunk):
             return []

@@ -1,7 +1,7 @@
 """Delayed reclamation: a deleted file keeps its chunks for a while, under a hidden name (GFS, section 4.4).
 
-The hidden name says when the file was deleted and what it was called. So the tree of files is all that a new master
-needs to go on: no record of the log and no table is kept beside it.
+The hidden name encodes the deletion time and the original name. So the tree of files is all that a new master needs after
+a failover: there is no extra log record or table.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
 """Drains: which replica leaves a server next, where it goes, and why one cannot leave.
 
-A drain goes through the server's replicas in rounds. A chunk that cannot move now (it is being written, it lacks
-replicas and is repaired first, or no target obeys the placement rule) is skipped until the next round, so that it does
-not block those behind it (HDFS-17569). When a whole round moved nothing for want of targets, the drain is blocked, and
-reports why. The next rounds then look only at the chunks that had to wait, until a server has room that had none or a
-replica of the drain's chunks has moved. No replica is dropped before its copy is elsewhere.
+A drain goes through the server's replicas in rounds. A chunk that cannot move now (it is being written, it is
+under-replicated and is repaired first, or no target obeys the placement rule) is skipped until the next round, so that it
+does not block those behind it (HDFS-17569). When a whole round moved nothing because there were no targets, the drain is
+blocked, and reports the reason. The next rounds then check only the deferred chunks, until a full server has room again
+or a replica of the drain's chunks has moved. No replica is dropped before its copy is elsewhere.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ from feitian_sim.pangu.master.moves import Moves
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, Servers, chosen
 from feitian_sim.pangu.rebalance import Move, keeps_rule
 
-#: Chunks that wait for slots, and chunks that cannot move, that are looked at before another drain gets its turn.
+#: Maximum numbers of chunks waiting for slots, and of unmovable chunks, examined before another drain gets its turn.
 _WAIT_AT_MOST = 16
 _PASS_AT_MOST = 256
-#: Why a chunk cannot move now, where no server is missing: its servers have no free slot, or it must wait.
+#: Reasons other than a missing target why a chunk cannot move now: its servers have no free slot, or it must wait.
 _BUSY = "busy"
 _LATER = "later"
 
@@ -53,17 +53,17 @@ class Drain:
     """A server that is being drained."""
 
     server: int
-    #: Chunks to look at in this round.
+    #: Chunks to examine in this round.
     round: deque[int] = field(default_factory=deque)
-    #: What decides whether replicas can leave, as it was when they were last all looked at.
+    #: The conditions at the last scan of all replicas.
     conditions: Conditions | None = None
-    #: Chunks of this round that are on their way, or have to wait for a repair or a writer.
+    #: Chunks of this round that are being moved, or have to wait for a repair or a writer.
     later: list[int] = field(default_factory=list)
     #: Chunks of this round whose replica no server can take, by reason.
     blocked: dict[str, int] = field(default_factory=dict)
-    #: Whether a replica has begun to leave in this round: then the next round follows at once.
+    #: Whether a move has started in this round: then the next round follows at once.
     progress: bool = False
-    #: When to look again at the latest.
+    #: Latest time of the next check.
     next_ns: int = 0
     #: The last reported reason for being blocked.
     said: str = ""
@@ -88,9 +88,10 @@ class Drains:
         self._drains: dict[int, Drain] = {}
 
     def sync(self) -> list[Drain]:
-        """Begin and end drains as the roster says; returns those in progress.
+        """Start and end drains according to the roster; returns those in progress.
 
-        A drained server is drained again if a replica on it counts: its master may have died before the order to drop it.
+        A drained server is drained again if a replica on it counts: its master may have died before sending the drop
+        command.
         """
         roster, locations = self._context.state.roster, self._context.locations
         leaving = roster.leaving() + [server for server in roster.drained() if locations.count_on(server)]
@@ -103,11 +104,11 @@ class Drains:
         return bool(self._drains)
 
     def next_ns(self) -> int | None:
-        """Latest time to look again; None when nothing is drained."""
+        """Latest time of the next check; None if no drain is in progress."""
         return min((drain.next_ns for drain in self._drains.values()), default=None)
 
     def begin_round(self, drain: Drain, now_ns: int) -> None:
-        """Begin another round: over all of the server's replicas, or if all is as before, over those that had to wait."""
+        """Start a round: over all of the server's replicas or, if nothing has changed, over the deferred ones."""
         conditions = self._conditions(drain)
         # The place of a piece also depends on the other pieces of its stripe.
         if drain.conditions is None or self._context.stripes is not None or not conditions.same_as(drain.conditions):

@@ -1,7 +1,7 @@
-"""Effects: what the master's core returns, and its driver (:mod:`.leader_term`) carries out.
+"""Effects: what the master's core returns, and its driver (:mod:`.leader_term`) executes.
 
-The core applies a record to its state when it returns the :class:`Log`. What depends on the record stands in its
-``then`` and cannot happen before the record is durable. Any answer may also rest on earlier records that are not
+The core applies a record to its state when it returns the :class:`Log`. Effects that depend on the record are in its
+``then`` and cannot happen before the record is durable. Any answer may also depend on earlier records that are not
 durable yet. So the driver holds every :class:`Reply` and :class:`Send` until all records logged before it are durable.
 """
 

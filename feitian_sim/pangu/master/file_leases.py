@@ -1,14 +1,14 @@
-"""File leases: one client at a time may have a file for itself to write to.
+"""File leases: one client at a time may be the exclusive writer of a file.
 
-Which client that is, is in the log (:class:`.log_records.WriterSet`). When it was heard last is not: a new master gives
-every writer a whole term, as HDFS does. The lease of a client that was silent for a term can be taken by another one.
+The holder is in the log (:class:`.log_records.WriterSet`). The time of its last request is not: a new master gives every
+writer a whole term, as HDFS does. The lease of a client that was silent for a term can be taken by another one.
 """
 
 from __future__ import annotations
 
 
 class FileLeases:
-    """The file leases of one master: when it heard each writer last."""
+    """The file leases of one master: the time of each writer's last request."""
 
     def __init__(self, term_ns: int, now_ns: int) -> None:
         self._term_ns = term_ns
@@ -16,7 +16,7 @@ class FileLeases:
         self._heard_ns: dict[str, int] = {}
 
     def heard(self, client: str, now_ns: int) -> None:
-        """A writer has asked for something: its leases last for another term."""
+        """Renew a writer's leases for another term, on any request from it."""
         self._heard_ns[client] = now_ns
 
     def has_expired(self, client: str, now_ns: int) -> bool:

@@ -1,7 +1,7 @@
-"""Requests of clients about files: create, delete, rename, truncate, snapshot, list, locate, and who may write.
+"""Requests of clients about files: create, delete, rename, truncate, snapshot, list, locate, file leases.
 
 A snapshot shares the chunks of the file (GFS, section 3.4). Nothing is copied, then or later: a sealed chunk is never
-written to again, so the file that is appended to next goes on in a chunk of its own.
+written to again, so the next append to either file starts a chunk of its own.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ from feitian_sim.pangu.messages import (
 
 
 class FileRequests:
-    """Requests about the namespace; each raises :class:`NamespaceError` when the namespace refuses it."""
+    """Requests about the namespace; each raises :class:`NamespaceError` when the namespace rejects it."""
 
     def __init__(self, context: MasterContext, hot: HotChunks, chunks: ChunkRequests, now_ns: int) -> None:
         self._context = context
@@ -69,7 +69,7 @@ class FileRequests:
         return self._context.log(FileCreated(path, token, kind))
 
     def make_directory(self, ticket: int, request: MakeDirectory) -> list[Effect]:
-        """Make a directory, once per token; harmless when it is there."""
+        """Make a directory, once per token; a no-op if it exists."""
         check_directory(request.path)
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
@@ -91,7 +91,7 @@ class FileRequests:
         return self._context.log(Deleted(request.path, request.token), Reply(ticket, Done()))
 
     def undelete(self, ticket: int, request: UndeleteFile) -> list[Effect]:
-        """Bring back the file of a path that was deleted last, once per token."""
+        """Restore the most recently deleted file of a path, once per token."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         hidden = latest(self._context.state.namespace, request.path)
@@ -107,7 +107,7 @@ class FileRequests:
         return None if found is None else found[1] + self._context.config.reclaim_after
 
     def reclaim(self, now_ns: int) -> list[Effect]:
-        """Remove the deleted files whose time is over."""
+        """Remove the deleted files whose retention time has expired."""
         effects: list[Effect] = []
         while (found := oldest(self._context.state.namespace)) is not None:
             if found[1] + self._context.config.reclaim_after > now_ns:
@@ -145,7 +145,7 @@ class FileRequests:
         return self._context.log(SnapshotMade(request.path, request.new_path, request.token), Reply(ticket, Done()))
 
     def truncate(self, ticket: int, request: TruncateFile, now_ns: int) -> list[Effect]:
-        """Keep the beginning of a file, once per token."""
+        """Truncate a file, once per token."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self.check_writer(request.path, request.client, now_ns)
@@ -163,7 +163,7 @@ class FileRequests:
     # One writer at a time
 
     def open(self, ticket: int, request: OpenFile, now_ns: int) -> list[Effect]:
-        """Give a file to one client to write to, once per token."""
+        """Make a client the exclusive writer of a file, once per token."""
         if self.is_done(request.token):
             return [Reply(ticket, Done())]
         self._context.state.namespace.chunks(request.path)
@@ -177,9 +177,9 @@ class FileRequests:
         return [*self.give(request.path, request.client, request.token, now_ns), Reply(ticket, Done())]
 
     def give(self, path: str, holder: str, token: str, now_ns: int, *, takes_over: bool = False) -> list[Effect]:
-        """Give a file without an open chunk to one client.
+        """Make a client the exclusive writer of a file that has no open chunk.
 
-        Raises :class:`NamespaceError` when another one has it, unless the client ``takes_over``.
+        Raises :class:`NamespaceError` if another client holds the lease, unless the client ``takes_over``.
         """
         if not takes_over:
             self._check_lease(path, self._context.state.namespace.writer(path), holder, now_ns)
@@ -191,7 +191,7 @@ class FileRequests:
             raise NamespaceError(f"{path} is written by {client_of(writer)}", "busy")
 
     def close(self, ticket: int, request: CloseFile, now_ns: int) -> list[Effect]:
-        """Let any client write to a file again, once per token; harmless when the client did not have it for itself."""
+        """Release a client's file lease, once per token; a no-op if the client does not hold it."""
         if self.is_done(request.token) or self._context.state.namespace.writer(request.path) != request.client:
             return [Reply(ticket, Done())]
         closing = self._chunks.close(ticket, request, now_ns)
@@ -200,7 +200,7 @@ class FileRequests:
         return self._context.log(WriterSet(request.path, "", request.token), Reply(ticket, Done()))
 
     def check_writer(self, path: str, client: str, now_ns: int) -> None:
-        """Raises :class:`NamespaceError` when another client has the file for itself, or it is a log."""
+        """Raises :class:`NamespaceError` if another client is the file's exclusive writer, or it is a log."""
         self._check_ordinary(path)
         writer = self._context.state.namespace.writer(path)
         if not writer:
@@ -210,7 +210,7 @@ class FileRequests:
         self._leases.heard(client, now_ns)
 
     def check_holder(self, path: str, holder: str, now_ns: int) -> None:
-        """Renew the lease of a client that has the file for itself. Raises :class:`NamespaceError` when it has not."""
+        """Renew a client's file lease. Raises :class:`NamespaceError` if the client does not hold it."""
         self._context.state.namespace.chunks(path)
         writer = self._context.state.namespace.writer(path)
         if writer != holder:
@@ -274,5 +274,5 @@ class FileRequests:
 
 
 def client_of(holder: str) -> str:
-    """The name of the client that has a file for itself; it may name what it has open by ``~`` and a number."""
+    """The client name in a lease holder, which may end in ``~`` and the number of an open handle."""
     return holder.partition("~")[0]

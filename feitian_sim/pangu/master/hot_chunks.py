@@ -16,7 +16,7 @@ from feitian_sim.pangu.master.context import MasterContext
 from feitian_sim.pangu.master.effects import Effect, Emit, Reply, Send
 from feitian_sim.pangu.messages import Cloned, CopyHot, Done, HeatReport
 
-#: The deadline of a copy allows this many times the time that its bytes take at the configured rate.
+#: The timeout of a copy, as a multiple of the time that its bytes take at the configured rate.
 _PATIENCE = 10
 
 
@@ -25,14 +25,14 @@ class _Copies:
     """Temporary copies of one version of a chunk."""
 
     version: int
-    #: By server: until when clients are told of its copy.
+    #: By server: until when its copy is advertised to clients.
     until_ns: dict[int, int]
     #: By server whose copy is being made: since when.
     coming: dict[int, int]
 
 
 class HotChunks:
-    """The temporary copies that one master has ordered."""
+    """The temporary copies that one master has requested."""
 
     def __init__(self, context: MasterContext) -> None:
         self._context = context
@@ -41,7 +41,7 @@ class HotChunks:
         self._on: dict[int, int] = {}
 
     def told(self, ticket: int, report: HeatReport, now_ns: int) -> list[Effect]:
-        """A server reports how often a chunk was read there."""
+        """Handle a server's report of how often a chunk was read there."""
         done = Reply(ticket, Done())
         config, table = self._context.config.hot, self._context.state.chunks
         chunk = report.chunk
@@ -71,7 +71,7 @@ class HotChunks:
         return [done, Emit(told), Send(target, order, deadline_ns)]
 
     def answered(self, server: int, order: CopyHot, reply: object, now_ns: int) -> list[Effect]:
-        """A copy has been made (``reply`` is :class:`Cloned`), or not."""
+        """Handle the result of a copy; ``reply`` is :class:`Cloned` on success."""
         config, here = self._context.config.hot, self._copies.get(order.chunk)
         since_ns = here.coming.pop(server, None) if here is not None and here.version == order.version else None
         if config is None or here is None or since_ns is None:
@@ -92,7 +92,7 @@ class HotChunks:
         return tuple(server for server in here.until_ns if alive[server] and server not in holders)
 
     def open_since(self) -> Iterator[int]:
-        """Since when each copy is being made that is not there yet."""
+        """Start time of each copy in progress."""
         for here in self._copies.values():
             yield from here.coming.values()
 
@@ -113,8 +113,7 @@ class HotChunks:
         self._on[server] -= 1
 
     def _target(self, taken: tuple[int, ...], length_bytes: int) -> int | None:
-        """The server for another copy: in a rack with few copies, since clients read near by; then one with few
-        itself."""
+        """The server for another copy: prefer racks with few copies (clients read nearby), then servers with few."""
         view = self._context.view
         racks: dict[int, int] = {}
         for server in taken:

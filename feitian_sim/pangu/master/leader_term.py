@@ -1,9 +1,9 @@
 """The term of the active master, from its election until it dies or is deposed; drives the core (:mod:`.master`).
 
-The core decides; this makes its effects happen. The state came from the replicated log, and new records go there. No
-answer and no command leaves before the records on which it may rest are chosen and no other master can have been
-elected (:mod:`.commit_log`). When the term ends, everything that it had under way ends, and callers that wait for an
-answer learn that this master is no longer the active one.
+The core decides; this module executes its effects. The state came from the replicated log, and new records go there. No
+answer and no command leaves before the records on which it may depend are chosen and no other master can have been
+elected (:mod:`.commit_log`). When the term ends, all its work in progress is cancelled, and waiting callers learn that
+this master is no longer the active one.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from feitian_sim.pangu.messages import CloneChunk, DropReplicas, HoldingsRead
 from feitian_sim.pangu.stripe_messages import RebuildPiece
 from feitian_sim.pangu.trace_facts import CloneOrdered, DropOrdered, MasterHeard
 
-#: What a master that is not the active one answers.
+#: The error returned by a master that is not the active one.
 NOT_ACTIVE = "this master is not the active one"
 
 
@@ -67,7 +67,7 @@ class LeaderTerm:
         self.run(self.core.handle(self._tickets, call.message, self._sim.now))
 
     def end(self) -> None:
-        """Another master may have been elected: end everything that is under way."""
+        """Cancel all work in progress, since another master may have been elected."""
         self._log.end()
         self._owner.kill()
         calls, self._calls = self._calls, {}
@@ -75,9 +75,9 @@ class LeaderTerm:
             call.fail(NOT_ACTIVE)
 
     def run(self, effects: list[Effect] | tuple[Effect, ...], cause: Send | None = None) -> None:
-        """Make the core's effects happen, in order. The records of one decision are logged as one.
+        """Execute the core's effects, in order. The records of one decision are logged as one entry.
 
-        ``cause``: the command whose answer has led to the decision.
+        ``cause``: the command whose answer led to the decision.
         """
         self._after_decision()
         records = tuple([effect.record for effect in effects if effect.__class__ is Log])

@@ -17,7 +17,7 @@ class Lease:
     version: int
     servers: tuple[int, ...]
     until_ns: int
-    #: Whether its holder writes a new file from beginning to end. The chunk is not closed for others meanwhile.
+    #: Whether its holder is writing a whole new file. The chunk is not closed for others meanwhile.
     whole: bool = False
 
 

@@ -85,7 +85,7 @@ class FileSealed:
 
 @record
 class ChunkAdded:
-    """A chunk of version 1 stands at the end of a file."""
+    """A chunk of version 1 is appended to a file."""
 
     path: str
     chunk: int
@@ -111,7 +111,7 @@ class ChunkAbandoned:
 
 @record
 class VersionRaised:
-    """A chunk goes on as a new version; replicas of older ones are stale.
+    """A chunk has a new version; replicas of older ones are stale.
 
     ``servers``: for a chunk of a random access file, the only ones whose replicas count from now on.
     """
@@ -140,7 +140,7 @@ class StripeAdded:
 class ServerModeSet:
     """The operator, or a drain that ended, has changed the membership of a server.
 
-    ``token`` names the operator's order and the server in it.
+    ``token`` identifies the operator's command and the server in it.
     """
 
     server: int

@@ -1,8 +1,8 @@
-"""The state machine that the replicated log feeds on each master: the records, and the state that they make.
+"""The state machine that the replicated log feeds on each master: the records, and the resulting state.
 
-Every master, active or on standby, receives the records as they are chosen. A standby makes its state from them only
-when the state is asked for. The result is that of applying each record at its time, and the simulation is spared the
-work; the replicated log charges the simulated processor for each record.
+Every master, active or on standby, receives the records as they are chosen. A standby builds its state from them lazily,
+on request. The result is that of applying each record at its time, and the simulation is spared the work; the replicated
+log charges the simulated CPU for each record.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class MasterLog:
                 self._on_record(len(self._records), record)
 
     def image(self) -> tuple[Any, int]:
-        """The snapshot: the records, which stand for the state that they make, and the size of that state in bytes."""
+        """The snapshot: the records, which represent the resulting state, and the size of that state in bytes."""
         return (tuple(self._records), self._chunks), self.size_bytes
 
     @property
@@ -53,7 +53,7 @@ class MasterLog:
         return self._chunks * self._bytes_per_chunk
 
     def restore(self, image: Any) -> None:
-        """Begin again from a snapshot."""
+        """Restore from a snapshot."""
         records, self._chunks = image
         self._records = list(records)
         self._state = None
@@ -77,6 +77,6 @@ class MasterLog:
         return self._state
 
     def fresh_state(self) -> MasterState:
-        """The same state for a master that begins its term, and will change it as it decides."""
+        """Hand the state over to a master that starts its term and will modify it."""
         state, self._state = self.state(), None
         return state

@@ -1,11 +1,11 @@
 """Requests of the writers of log files: create, take over, a new chunk, seal.
 
-The writer alone decides about its appends; the master is asked when a chunk ends. A chunk ends when it is full, or when
-a replica does not answer. Then the writer tells how much is acknowledged, and the master seals the chunk at that length.
+The writer alone decides about its appends; it calls the master when a chunk ends. A chunk ends when it is full, or when a
+replica does not answer. Then the writer reports the acknowledged length, and the master seals the chunk at that length.
 
-The master may also seal a chunk itself, to repair or move it, and so may whoever recovers the log. The writer learns of
-that from the replicas, which refuse it, and asks for a new chunk. If the log is still its own, it learns from the answer
-where the file ends, and so how much of what was not acknowledged is there.
+The master may also seal a chunk itself, to repair or move it, and so may a client that recovers the log. The writer
+learns of that when the replicas reject it, and requests a new chunk. If it still owns the log, the answer gives it the
+end of the file, and so how much of its unacknowledged data was kept.
 """
 
 from __future__ import annotations
@@ -20,7 +20,7 @@ from feitian_sim.pangu.messages import CreateLog, Done, ExtendLog, RecoverLog, S
 
 
 class LogRequests:
-    """Requests about log files; each raises :class:`NamespaceError` when it is refused."""
+    """Requests about log files; each raises :class:`NamespaceError` when it is rejected."""
 
     def __init__(self, context: MasterContext, files: FileRequests, chunks: ChunkRequests) -> None:
         self._context = context
@@ -35,7 +35,7 @@ class LogRequests:
         return made + self._context.log(WriterSet(request.path, request.client), Reply(ticket, Done()))
 
     def recover(self, ticket: int, request: RecoverLog, now_ns: int) -> list[Effect]:
-        """Give a log to another writer, once. The writer before can add nothing to what is sealed first."""
+        """Hand a log to another writer, once. The open chunk is sealed first, which fences the previous writer."""
         if self._context.state.retries.knows(request.client):
             return [Reply(ticket, Done())]
         self._check(request.path)
@@ -60,10 +60,10 @@ class LogRequests:
         return effects if waits else effects + self._context.log(FileSealed(request.path, token), Reply(ticket, Done()))
 
     def _leave(self, ticket: int, request: ExtendLog | SealLog, now_ns: int) -> tuple[bool, list[Effect]]:
-        """Seal the open chunk of the file, and whether the request must wait for that.
+        """Seal the open chunk of the file; also returns whether the request must wait for that.
 
-        It waits if the chunk is not the one that the writer leaves, but one of which the answer got lost; or if the chunk
-        is being sealed for another reason.
+        It waits if the chunk is not the one that the writer leaves, but one whose allocation reply was lost; or if the
+        chunk is being sealed for another reason.
         """
         chunk = self._chunks.open_chunk(request.path)
         if chunk is None:

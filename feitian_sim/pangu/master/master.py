@@ -80,7 +80,7 @@ from feitian_sim.pangu.stripe_facts import PieceRebuilt, StripeCoded
 from feitian_sim.pangu.stripe_messages import EncodeStripe, RebuildPiece
 from feitian_sim.runtime.failure_detector import FailureDetector
 
-#: The deadline of a clone allows this many times the time that its bytes take at the repair rate.
+#: The timeout of a clone, as a multiple of the time that its bytes take at the repair rate.
 _CLONE_PATIENCE = 10
 
 
@@ -128,7 +128,7 @@ class Master:
         self.context.coming_to = self._coming_to
         self._roster = RosterRequests(self.context)
         self._given_up: dict[int, None] = {}
-        # Repairs to try again: when, which chunk, and since when it lacks a replica.
+        # Repairs to retry: when, which chunk, and since when it is under-replicated.
         self._retries: list[tuple[int, int, int]] = []
 
     # Inputs
@@ -159,7 +159,7 @@ class Master:
         return self._go_on(effects, now_ns)
 
     def _handle_again(self, ticket: int, message: Any, now_ns: int) -> list[Effect]:
-        """Handle a request that has waited for a chunk; what it asks for may be impossible by now."""
+        """Handle a request that has waited for a chunk; it may have become invalid meanwhile."""
         try:
             return self._handle(ticket, message, now_ns)
         except NamespaceError as error:
@@ -241,7 +241,7 @@ class Master:
         raise TypeError(f"the master does not handle messages of type {type(message).__name__}")
 
     def answered(self, server: int, asked: Any, reply: Any, now_ns: int) -> list[Effect]:
-        """A chunk server has answered a command; ``reply`` is None when it has not (a deadline, a reset)."""
+        """Handle a chunk server's reply to a command; ``reply`` is None after a timeout or a reset."""
         match asked:
             case NewVersion():
                 return self._go_on(self._chunks.answered(server, asked, reply, now_ns), now_ns)
@@ -270,7 +270,7 @@ class Master:
         return [] if elided else self._go_on([], now_ns)
 
     def wake(self, now_ns: int) -> list[Effect]:
-        """Time has passed: declare silent servers dead, and retry failed repairs and failed orders to drop replicas."""
+        """On a timer: declare silent servers dead, and retry failed repairs and failed drop commands."""
         effects: list[Effect] = []
         for server in self.context.detector.silent(now_ns):
             if self.context.state.roster.is_out(server):
@@ -289,7 +289,7 @@ class Master:
         return self._go_on(effects, now_ns)
 
     def open_repairs(self) -> Iterator[Unfinished]:
-        """Chunks that lack replicas, with since when; also those without a living one, unless they are lost."""
+        """Under-replicated chunks, with since when; also those without a live replica, unless they are lost."""
         found = [*self._replicas.unavailable_since(), *self.context.repair.open_since()]
         found += ((chunk, since_ns) for _, chunk, since_ns in self._retries)
         repairs: dict[int, int] = {}
@@ -384,7 +384,7 @@ class Master:
         return effects
 
     def _is_good(self, copy: Cloned) -> bool:
-        """Whether the copy matches the chunk as it is now. The chunk may have changed since the copy was ordered."""
+        """Whether the copy matches the chunk as it is now. The chunk may have changed since the clone command."""
         table = self.context.state.chunks
         if not table.knows(copy.chunk) or copy.version < int(table.versions[copy.chunk]):
             return False
@@ -429,7 +429,7 @@ class Master:
             self.context.repair.add([chunk], now_ns)
 
     def _go_on(self, effects: list[Effect], now_ns: int) -> list[Effect]:
-        """After every input: settle a new master, fill the repair slots, begin moves, and set the next wake-up."""
+        """After every input: settle a new master, fill the repair slots, start moves, and set the next wake-up."""
         if not self.context.settled:
             expected = self.context.view.count - self.context.state.roster.out_count
             if len(self.context.registered) + len(self._given_up) >= expected:

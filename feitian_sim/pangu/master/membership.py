@@ -1,7 +1,7 @@
-"""Cluster membership: which chunk servers belong to the cell, as the operator ordered. Part of the replicated state.
+"""Cluster membership: which chunk servers belong to the cell. Part of the replicated state.
 
-A server is **in service** unless the operator ordered something else. An **absent** server has not been added yet. A
-**draining** one takes no new replicas and gives its own to others. When it has none left it is **drained**, or
+A server is **in service** unless the operator requested otherwise. An **absent** server has not been added yet. A
+**draining** one takes no new replicas and moves its own to others. When it has none left it is **drained**, or
 **retired** when it was to be decommissioned, and may be switched off.
 """
 
@@ -14,7 +14,7 @@ import numpy.typing as npt
 
 Mode = Literal["absent", "in-service", "draining", "decommissioning", "drained", "retired"]
 
-#: The operator's orders for a server.
+#: The operator's commands for a server.
 Action = Literal["add", "drain", "decommission"]
 
 #: Modes in which a server takes no new replicas.
@@ -54,7 +54,7 @@ class Roster:
         return sum(mode in _OUT for mode, _ in self._modes.values())
 
     def leaving(self) -> list[int]:
-        """Servers that are being drained or decommissioned, in the order in which that began."""
+        """Servers that are being drained or decommissioned, in order of their start."""
         return [server for server, (mode, _) in self._modes.items() if mode in ("draining", "decommissioning")]
 
     def drained(self) -> list[int]:

@@ -1,6 +1,6 @@
 """Requests of the operator to the master: add, drain and decommission servers.
 
-An order becomes a record of the log, so a master that restarts in the middle of a drain goes on with it.
+A command becomes a record of the log, so a master that restarts in the middle of a drain resumes it.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from feitian_sim.pangu.master.membership import Action, Mode
 from feitian_sim.pangu.messages import AwaitRetirement, ChangeMembership, Done, Failed, MembershipChanged
 from feitian_sim.pangu.move_facts import DrainStarted
 
-#: By action, the modes in which a server can be for it.
+#: By action, the modes in which it is allowed.
 _FROM: dict[Action, tuple[Mode, ...]] = {
     "add": ("absent", "draining", "decommissioning", "drained", "retired"),
     "drain": ("in-service",),
@@ -33,7 +33,7 @@ class RosterRequests:
         self._context = context
 
     def change(self, ticket: int, request: ChangeMembership, now_ns: int) -> list[Effect]:
-        """Carry out an order for all its servers at once, each once per token; the reply names those refused, and why."""
+        """Apply a command to all its servers at once, once per token; the reply lists rejections with reasons."""
         state = self._context.state
         effects: list[Effect] = []
         refused = []
@@ -61,7 +61,7 @@ class RosterRequests:
         if action == "add":
             if context.state.roster.is_out(server) and server not in context.registered:
                 context.joining[server] = None
-                # The server has the whole time-out to register.
+                # The server has the whole timeout to register.
                 context.detector.heard(server, now_ns)
             stays = Failed("the server is in-service")
             awaited = [Reply(ticket, stays) for ticket in context.awaited.pop(server, ())]

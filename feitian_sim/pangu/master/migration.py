@@ -26,9 +26,9 @@ from feitian_sim.pangu.move_facts import DrainBlocked, MoveFailed, ReplicaMoved,
 from feitian_sim.pangu.placement.cluster_view import Ints
 from feitian_sim.pangu.rebalance import Move, Rebalancer, Situation, keeps_rule
 
-#: The deadline of a move allows this many times the time that its bytes take at its rate.
+#: The timeout of a move, as a multiple of the time that its bytes take at its rate.
 _PATIENCE = 10
-#: Planned moves of a target that are looked at, at most, for one whose source is free.
+#: Maximum number of a target's planned moves that are examined to find one whose source is free.
 _LOOK_AT_MOST = 8
 
 
@@ -56,7 +56,7 @@ class Migration:
         # Moves of the rebalancer that wait for slots, by target.
         self._planned: dict[int, deque[Move]] = {}
         self._plans_ns = self._after(now_ns) if rebalancer.active else None
-        # Whether something has changed that may let a move begin.
+        # Whether something has changed that may let a move start.
         self._changed = False
         self.roster_changed()
 
@@ -74,10 +74,10 @@ class Migration:
     def _after(self, now_ns: int) -> int:
         return (now_ns // self._rebalancer.interval + 1) * self._rebalancer.interval
 
-    # Beginning moves
+    # Starting moves
 
     def go_on(self, now_ns: int) -> list[Effect]:
-        """After every input of a settled master: plan when it is time, begin what can begin, and set the next wake-up."""
+        """After every input of a settled master: plan if due, start eligible moves, and set the next wake-up."""
         effects: list[Effect] = []
         if self._plans_ns is None and not self._changed and not self._drains.any:
             return effects
@@ -109,7 +109,7 @@ class Migration:
         return Situation(
             view=ahead,
             policy=context.policy,
-            # The table's are as narrow as its values; sums and products of a user's rebalancer need the whole range.
+            # The table's dtype is as narrow as its values; sums and products of a user's rebalancer need the whole range.
             lengths=table.lengths.astype(np.int64),
             chunks_on=self._movable(),
             holders=context.group,
@@ -184,7 +184,7 @@ class Migration:
         for drain in self._drains.sync():
             if not drain.round:
                 effects += self._end_round(drain, now_ns)
-        # Each drain begins one move before any begins a second.
+        # Round robin: each drain starts one move before any starts a second.
         going = [drain for drain in self._drains.sync() if drain.round]
         while going:
             still = []
@@ -197,7 +197,7 @@ class Migration:
         return effects
 
     def _end_round(self, drain: Drain, now_ns: int) -> list[Effect]:
-        """A drain has looked at all its replicas: it is done, is blocked, or begins another round."""
+        """End a drain's round over its replicas: the drain is done, is blocked, or starts another round."""
         if any(running.move.source == drain.server for running in self.moves.all()):
             # The ends of these moves wake the drain; the time covers the case that none ends.
             drain.next_ns = now_ns + self._context.config.drain.retry_after
@@ -214,7 +214,7 @@ class Migration:
         return effects
 
     def _may_go(self, server: int) -> bool:
-        """Whether the server may go. A silent one may have the last replicas of some chunk."""
+        """Whether the server may be removed. A silent one may have the last replicas of some chunk."""
         if self._context.view.alive[server]:
             return True
         leaving_for_good = self._context.state.roster.mode(server) == "decommissioning"
@@ -255,7 +255,7 @@ class Migration:
     def _arrived(self, running: Running, reply: Cloned, now_ns: int) -> list[Effect]:
         context, move = self._context, running.move
         holders = context.locations.servers(move.chunk)
-        # If source and target together break the placement rule, the move goes on, and repair finds another place.
+        # If source and target together violate the placement rule, the move continues, and repair finds another place.
         group, policy, wanted = context.group(move.chunk), context.policy_of(move.chunk), context.wanted(move.chunk)
         fits = policy.satisfied(context.view, [*group, move.target])
         if len(holders) < wanted and context.view.alive[move.target] and fits:

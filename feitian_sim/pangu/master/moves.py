@@ -24,12 +24,12 @@ class Limits:
 
     per_server: int
     per_cluster: int
-    #: Most that all moves of one server may take together.
+    #: Bandwidth limit of all moves of one server together.
     bandwidth_bps: int
 
     @property
     def rate_bps(self) -> int:
-        """Most that one move may take, so that all slots of a server together keep within ``bandwidth_bps``."""
+        """Bandwidth limit of one move, so that all slots of a server together stay within ``bandwidth_bps``."""
         return max(1, self.bandwidth_bps // self.per_server)
 
 
@@ -76,8 +76,7 @@ class Moves:
         return full
 
     def reader(self, why: Why, holders: tuple[int, ...], turn: int) -> int | None:
-        """The server to copy from: the living holder with the fewest moves, equal ones in turn; None when all are
-        busy."""
+        """The server to copy from: the live holder with the fewest moves, ties in turn; None if all are busy."""
         busy, parts, count = self.busy(why), self._parts[why], self._view.count
         free = [server for server in holders if self._view.alive[server] and not busy[server]]
         return min(free, key=lambda server: (int(parts[server]), (server + turn) % count), default=None)

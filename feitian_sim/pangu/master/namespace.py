@@ -25,12 +25,12 @@ _NUMBER_WIDTH = 9
 
 
 class NamespaceError(SimulatedError):
-    """The namespace refuses a request: no such file, already there, not a path.
+    """The namespace rejects a request: no such file, already exists, invalid path.
 
-    ``code`` says so to programs where clients may want to act on it: ``no-node``, ``exists``, ``not-empty``, ``busy``
-    (another client writes the file), ``beyond-end``, ``kind`` (a file of this kind has other operations), ``fenced``
-    (another client has taken the file over), ``sealed``, ``unaligned`` (not in whole blocks), ``full`` (no room on the
-    disks).
+    ``code`` is the error code, for errors that clients may want to handle: ``no-node``, ``exists``, ``not-empty``,
+    ``busy`` (another client writes the file), ``beyond-end``, ``kind`` (a file of this kind has other operations),
+    ``fenced`` (another client has taken the file over), ``sealed``, ``unaligned`` (not in whole blocks), ``full`` (no
+    room on the disks).
     """
 
     def __init__(self, reason: str, code: str = "") -> None:
@@ -44,7 +44,7 @@ class File:
 
     token: str = ""
     chunks: list[int] = field(default_factory=list)
-    #: Bytes of a chunk that belong to the file, for chunks of which a truncation has left only the beginning.
+    #: Bytes of a chunk that belong to the file, for chunks of which a truncation has left only a prefix.
     kept: dict[int, int] = field(default_factory=dict)
     #: The client that alone may write to the file; empty when any may.
     writer: str = ""
@@ -105,11 +105,11 @@ class Namespace:
         return len(self._files) + len(self._bulk) - len(self._moved)
 
     def is_file(self, path: str) -> bool:
-        """Whether a file of this path is there."""
+        """Whether a file exists at this path."""
         return path in self._files or self._row(path) is not None
 
     def is_directory(self, path: str) -> bool:
-        """Whether a directory of this path is there."""
+        """Whether a directory exists at this path."""
         return path in self._directories
 
     def chunks(self, path: str) -> list[int]:
@@ -126,7 +126,7 @@ class Namespace:
         return [kept.get(chunk, length) for chunk, length in zip(chunks, whole, strict=True)] if kept else whole
 
     def kept(self, path: str) -> Mapping[int, int]:
-        """The bytes of a file in those of its chunks of which a truncation has left only the beginning."""
+        """The bytes of a file in those of its chunks of which a truncation has left only a prefix."""
         file = self._files.get(path)
         return {} if file is None else file.kept
 
@@ -155,7 +155,7 @@ class Namespace:
         file.sealed, file.writer = True, ""
 
     def token(self, path: str) -> str:
-        """The attempt that made a file."""
+        """The token of the attempt that created a file."""
         return self._files[path].token if path in self._files else ""
 
     def names(self, path: str) -> tuple[str, ...]:
@@ -169,7 +169,7 @@ class Namespace:
         return tuple(sorted(names))
 
     def names_in_order(self, path: str) -> Iterable[str]:
-        """The names in a directory other than the dataset's, in the order in which they came there."""
+        """The names in a directory other than the dataset's, in insertion order."""
         return self._directories.get(path, {})
 
     def made(self) -> Iterator[tuple[str, list[tuple[str, list[int]]]]]:
@@ -203,7 +203,7 @@ class Namespace:
             path, _ = split(path[:-1])
 
     def make_directory(self, path: str) -> None:
-        """Make a directory and those above it; harmless when it is there. Raises :class:`NamespaceError`."""
+        """Make a directory and its parents; a no-op if it exists. Raises :class:`NamespaceError`."""
         self.check_directory_free(path)
         if path in self._directories:
             return
@@ -266,7 +266,7 @@ class Namespace:
         self._own(path).chunks.append(chunk)
 
     def remove_chunk(self, path: str, chunk: int) -> None:
-        """Take a chunk out of a file; harmless when either is not there."""
+        """Remove a chunk from a file; a no-op if either does not exist."""
         file = self._files.get(path)
         if file is not None and chunk in file.chunks:
             file.chunks.remove(chunk)

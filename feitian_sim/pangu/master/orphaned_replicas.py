@@ -1,9 +1,9 @@
 """Orphaned replicas: the master no longer counts them, but their deletion is not confirmed.
 
-An order to drop a replica may get lost, and a server that did not answer when a chunk was sealed may hold some of it or
-all. A server that registers again reports all its replicas and learns which to drop; a server that never went away does
-not. So the master repeats the order, once the chunk has as many replicas elsewhere as it should. Until then a surplus
-copy does no harm, and the orphan may be the last copy.
+A drop command may get lost, and a server that did not answer when a chunk was sealed may hold some or all of it. A server
+that re-registers reports all its replicas and learns which to drop; a server that never went away does not. So the master
+retries the command, once the chunk is fully replicated elsewhere. Until then a surplus copy does no harm, and the orphan
+may be the last copy.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ class OrphanedReplicas:
 
     @property
     def next_due_ns(self) -> int | None:
-        """Next time to look; None when there are no orphans."""
+        """Time of the next check; None when there are no orphans."""
         return self._due_ns
 
     def add(self, server: int, chunks: Iterable[int], now_ns: int) -> None:
-        """The server may hold replicas of these chunks that no file needs."""
+        """Record that the server may hold unneeded replicas of these chunks."""
         self._by_server.setdefault(server, {}).update(dict.fromkeys(chunks))
         if self._due_ns is None:
             self._due_ns = now_ns + self._retry_ns
@@ -39,8 +39,7 @@ class OrphanedReplicas:
             self._by_server.pop(server, None)
 
     def due(self, now_ns: int, verdict: Callable[[int, int], str]) -> list[tuple[int, tuple[int, ...]]]:
-        """Orders that are due: servers with the chunks to drop. ``verdict(server, chunk)``: "drop", "wait" or
-        "forget"."""
+        """The due drop commands, as (server, chunks). ``verdict(server, chunk)``: "drop", "wait" or "forget"."""
         if self._due_ns is None or now_ns < self._due_ns:
             return []
         orders: list[tuple[int, tuple[int, ...]]] = []

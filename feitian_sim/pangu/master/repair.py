@@ -2,23 +2,22 @@
 
 Chunks wait in queues by copies left, the fewest first (or in one queue, first come). Repair may be lazy: then a chunk
 waits for a second loss. It may also be delayed, since most servers come back. A clone takes a slot of its source (out),
-of its target (in) and of the cluster until its result is in. By default the source is the least loaded server with a
-good replica. The target is what the placement policy would choose beside the remaining replicas, so that restored
-chunks obey the same rules as new ones (racks, power domains, disk use). After a failed clone, other servers have their
-turn: the master does not see which of the two was at fault, and a server that comes and goes is the emptiest each time.
+of its target (in) and of the cluster until its result is in. By default the source is the least loaded server with a good
+replica. The target is what the placement policy would choose beside the remaining replicas, so that restored chunks obey
+the same rules as new ones (racks, power domains, disk use). After a failed clone, other servers are tried: the master
+does not see which of the two was at fault, and a flapping server is the emptiest each time.
 
 Drawn at random, the targets of a recovery get unequal numbers of clones, and the busiest ends last. ``spread`` compares
-how many clones each server has had in the present recovery: since there was last nothing to repair.
+how many clones each server has had in the current recovery, that is, since there was last nothing to repair.
 
-A missing piece of a stripe waits in the same queues: where a chunk has its copies left, it has the fewest further losses
-that destroy data of its stripe. Its repair takes a slot of every server that it reads from, and ``source`` does not
-apply. While it waits for these, they are kept from less urgent repairs, which would otherwise take each slot as it gets
-free. Each missing piece is rebuilt by itself.
+A missing piece of a stripe waits in the same queues, ranked by the fewest further losses that destroy data of its stripe.
+Its repair takes a slot of every server that it reads from, and ``source`` does not apply. While it waits for these slots,
+they are withheld from less urgent repairs, which would otherwise starve it. Each missing piece is rebuilt separately.
 
-A chunk for which no server has room, or that is on every living server already, is *blocked*. It leaves its queue, and
+A chunk for which no server has room, or that is on every live server already, is *blocked*. It leaves its queue, and
 returns when a server joins, comes back or gains space.
 
-Pure: the master asks :meth:`RepairPlanner.next_clone` until it gets None.
+Pure: the master calls :meth:`RepairPlanner.next_clone` until it gets None.
 """
 
 from __future__ import annotations
@@ -39,8 +38,8 @@ from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import PlacementImpossible, chosen
 from feitian_sim.pangu.stripe_messages import NONE, StripePlace
 
-#: Waiting chunks that are looked at before the planner concludes that no slot fits any of them; and servers that are
-#: looked at for one that the placement allows.
+#: Maximum number of waiting chunks examined for one that fits a free slot, and of servers examined for one that the
+#: placement allows.
 _LOOK_AT_MOST = 64
 _BEING_WRITTEN, _SOURCES_BUSY = "is being written", "all sources are busy"
 
@@ -100,12 +99,12 @@ class RepairPlanner:
         # During one search: servers for which pieces of earlier queues wait, and those of the present queue.
         self._kept: dict[int, None] = {}
         self._awaited: dict[int, None] = {}
-        # When each waiting chunk began to wait. No chunk is both here and in ``_running``.
+        # When each waiting chunk was queued. No chunk is both here and in ``_running``.
         self._waiting: dict[int, int] = {}
         self._running: dict[int, Clone] = {}
-        #: The limit when the last clone took its slots. Its order may leave later, after servers have died.
+        #: The limit when the last clone took its slots. Its command may be sent later, after servers have died.
         self.limit_at_last_start = 0
-        # Servers to avoid for each chunk that still lacks a replica: those of its failed clones, and silent ones.
+        # Servers to avoid for each chunk that is still under-replicated: those of its failed clones, and silent ones.
         self._tried: dict[int, dict[int, None]] = {}
         # Chunks whose repair is delayed, each with when it is due, in order of time.
         self._delayed: deque[tuple[int, int]] = deque()
@@ -113,11 +112,11 @@ class RepairPlanner:
         self._blocked: dict[int, None] = {}
         self._blocked_bytes = 1
         self._room = np.zeros(view.count, dtype=np.int64)
-        # Lazy repair only: chunks whose repair has begun, of which all copies are restored.
+        # Lazy repair only: chunks whose repair has started, of which all copies are restored.
         self._begun: dict[int, None] = {}
         # Clones that each server has received or is receiving in the present recovery.
         self._received = np.zeros(view.count, dtype=np.int64)
-        #: Repairs that were put off, counted by reason.
+        #: Deferred repairs, counted by reason.
         self.put_off: dict[str, int] = {}
         self._last_put_off = ""
 
@@ -186,7 +185,7 @@ class RepairPlanner:
         return max(1, -(-int(living * self._config.per_cluster_share * 1000) // 1000))
 
     def add(self, chunks: Iterable[int], now_ns: int) -> None:
-        """Queue chunks that may lack replicas, unless they wait or are being cloned already."""
+        """Queue chunks that may be under-replicated, unless they are queued or being cloned already."""
         if not self._waiting and not self._running:
             self._received[:] = 0
         for chunk in chunks:
@@ -476,7 +475,7 @@ class RepairPlanner:
         free = (self._view.usable(holders, length_bytes) & ~busy).nonzero()[0]
         if not len(free):
             return None
-        # Equally full ones take turns from a random one on.
+        # Break ties between equally full servers by rotating from a random start.
         first_turn = self._stream.integer(len(free))
         free = np.concatenate((free[first_turn:], free[:first_turn]))
         # These forms are several times faster than indexing by a mask, and than min.

@@ -1,7 +1,8 @@
-"""The master's replica tracker: chunk reports, dead and returned servers, damage, and what follows for redundancy.
+"""The master's replica tracker: chunk reports, dead and returned servers, damage, and their effect on redundancy.
 
-Every change is handled in the same way. Locations are corrected. Chunks that now lack replicas wait for repair. Chunks
-without a known replica are reported as unavailable (a silent server may bring one back) or lost (no server can).
+Every change is handled in the same way. Locations are corrected. Chunks that are now under-replicated are queued for
+repair. Chunks without a known replica are reported as unavailable (a silent server may bring one back) or lost (no server
+can).
 
 A piece of a stripe has one copy. Without it, the piece is rebuilt from the others, and its chunk is unavailable or lost
 only if these are too few.
@@ -110,7 +111,7 @@ class ReplicaTracker:
         not_needed = np.array([chunk for chunk in surplus.tolist() if chunk not in exchanged], dtype=np.int64)
         drop = np.sort(np.concatenate([stale, not_needed]))
         if len(drop) and (is_cloned := np.isin(drop, context.repair.coming_to(server))).any():
-            # This answer may arrive after the clone is stored, and would hit that.
+            # This answer may arrive after the clone is stored, and would drop it.
             context.orphans.add(server, drop[is_cloned].tolist(), now_ns)
             drop = drop[~is_cloned]
         return [*effects, Reply(ticket, HoldingsRead(drop, context.incarnation, read))]
@@ -176,7 +177,7 @@ class ReplicaTracker:
         context.doubt(server)
         if not context.state.chunks.knows(chunk) or not context.locations.remove(chunk, server):
             if by == name:
-                # The server still holds it: the order to drop it has not arrived.
+                # The server still holds it: the drop command has not arrived.
                 context.orphans.add(server, (chunk,), now_ns)
             return []
         hit = np.array([chunk], dtype=np.int64)
@@ -189,7 +190,7 @@ class ReplicaTracker:
         return effects + self._short(hit, now_ns)
 
     def sealed(self, chunk: int, now_ns: int) -> list[Effect]:
-        """A chunk was sealed: replicas that it lacks now count as missing, and are repaired."""
+        """A chunk was sealed: its absent replicas now count as missing, and are repaired."""
         context = self._context
         if not context.state.chunks.knows(chunk):
             return []
@@ -202,7 +203,7 @@ class ReplicaTracker:
         return [lost, *self._short(np.array([chunk], dtype=np.int64), now_ns)]
 
     def left_out(self, server: int, chunk: int, now_ns: int) -> list[Effect]:
-        """A random access file goes on without a replica, which misses the next writes."""
+        """A random access file continues without a replica, which misses the next writes."""
         return self._gone(server, np.array([chunk], dtype=np.int64), "left out by its writer", now_ns)
 
     def restored(self, chunk: int, server: int, now_ns: int) -> list[Effect]:
@@ -247,7 +248,7 @@ class ReplicaTracker:
         return bool((whole | ~table.present[absent]).all())
 
     def take_stock(self, now_ns: int) -> list[Effect]:
-        """A new master has heard, or given up on, every server: find the missing replicas."""
+        """Find the missing replicas, once every server has registered with a new master or been declared dead."""
         table = self._context.state.chunks
         live = self._context.locations.live(table.count)
         short = np.flatnonzero(table.present & (self._context.lacking() > 0))
@@ -288,7 +289,7 @@ class ReplicaTracker:
         long_enough = ~table.sealed[rows] | (report.lengths >= table.lengths[rows])
         result: npt.NDArray[np.bool_] = known & right & long_enough
         if table.blocks:
-            # A server may have taken the version without being among those that went on with it.
+            # A server may have taken the version without being in the logged replica set.
             for row in np.flatnonzero(result & np.isin(rows, list(table.blocks))).tolist():
                 result[row] = table.counts_on(int(rows[row]), report.server)
         return result
@@ -301,7 +302,7 @@ class ReplicaTracker:
     def _missing_in(self, known: Ints, server: int) -> Ints:
         """Replicas that ``server`` should have beside the ``known`` ones that it has reported.
 
-        One that it was told to make, and has not answered about, is still to come.
+        A replica whose creation command is still in flight does not count as missing.
         """
         locations, making = self._context.locations, self._context.making
         if len(known) == locations.count_on(server):
@@ -321,7 +322,7 @@ class ReplicaTracker:
     def _exchange(self, surplus: Ints, server: int) -> dict[int, int]:
         """Exchanges in which a surplus replica repairs the placement: chunk -> server whose replica is dropped instead.
 
-        A master that restarts in the middle of a move may first hear of a source and a target in one rack.
+        A master that restarts in the middle of a move may first get reports from a source and a target in one rack.
         """
         context, view = self._context, self._context.view
         exchanged: dict[int, int] = {}
@@ -345,10 +346,10 @@ class ReplicaTracker:
         return exchanged
 
     def _is_better_place(self, chunk: int, server: int, holder: int) -> bool:
-        """Whether the copy of a piece on ``server`` should take the place of that on ``holder``.
+        """Whether the copy of a piece on ``server`` should replace that on ``holder``.
 
-        A new master may hear first of a replica that the last one had no time to drop. Until it has heard all servers, it
-        goes by the log. Later it keeps the copy that shares less with the other pieces.
+        A new master may first learn of a replica that the last one had no time to drop. Until all servers have reported,
+        it follows the log. Later it keeps the copy that shares less with the other pieces.
         """
         context, rack = self._context, self._context.view.rack
         assert context.stripes is not None, f"chunk {chunk} is coded in a cell without a code"
@@ -368,15 +369,14 @@ class ReplicaTracker:
         return [*self._missing(context.view.names[server], cause, here), *self._short(here, now_ns)]
 
     def _missing(self, server: str, cause: str, chunks: Ints) -> list[Effect]:
-        """The fact that replicas are missing. Open chunks count when they are sealed: a writer may abandon them
-        before."""
+        """The fact that replicas are missing. Open chunks count only once sealed: a writer may abandon them."""
         context = self._context
         context.missing_balance += int((context.state.chunks.complete(chunks) & (context.lacking(chunks) > 0)).sum())
         count = int(context.state.chunks.sealed[chunks].sum())
         return [Emit(ReplicasLost(server, cause, count))] if count else []
 
     def _short(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """These chunks may lack replicas now: queue them for repair."""
+        """Queue these chunks for repair, since they may be under-replicated now."""
         replicated = self._replicated(chunks)
         live = self._context.locations.live(self._context.state.chunks.count)[replicated]
         self._context.repair.add(replicated[live > 0].tolist(), now_ns)
@@ -390,7 +390,7 @@ class ReplicaTracker:
         return stripes is not None and self._context.state.chunks.is_coded(chunk) and stripes.losses_left(chunk) > 0
 
     def _judge_stripes(self, chunks: Ints, now_ns: int) -> list[Effect]:
-        """Pieces among these chunks have come or gone: queue what their stripes lack, and report what cannot be read."""
+        """Re-evaluate the stripes of these chunks: queue their missing pieces, and report unreadable chunks."""
         context, table = self._context, self._context.state.chunks
         if context.stripes is None or not context.settled:
             return []

@@ -43,10 +43,10 @@ _KEPT = 65_536
 class RetryCache:
     """The retry cache: the tokens of the latest changes, for a retry whose first answer was lost.
 
-    It is part of the replicated state, since the retry may reach another master. Without it, a retry of a creation
-    could bring back a file that another client has deleted since, and a client that deletes a file could be told that
-    there is none (HDFS-4942: the retry cache of the NameNode, for the calls that are not idempotent). It remembers as
-    many changes as happen while a client retries.
+    It is part of the replicated state, since the retry may reach another master. Without it, a retried create could bring
+    back a file that another client has deleted since, and a retried delete could fail because the file is gone
+    (HDFS-4942: the retry cache of the NameNode, for the calls that are not idempotent). It remembers as many changes as
+    happen while a client retries.
     """
 
     __slots__ = ("_tokens",)

@@ -1,10 +1,10 @@
-"""A Pangu master: one replica of the metadata log on its machine, a candidate, and when it is elected the active master.
+"""A Pangu master: a replica of the metadata log, a candidate, and the active master once elected.
 
 All masters hold the same log (:mod:`feitian_sim.replog`). Nuwa elects the active one, so that every client finds the same
-master. The elected master then makes itself the leader of the log. That fences the master before it: nothing that the old
-one logs from then on can be chosen. Its state is that of the chosen records, its term (:mod:`.leader_term`) begins, and
-it registers. No log says where the replicas are: the chunk servers tell each new master. A candidate that is elected
-but cannot lead the log, because it cannot reach a quorum of the masters, steps down, so that another may try.
+master. The elected master then makes itself the leader of the log. That fences the previous master: nothing that it logs
+from then on can be chosen. The new master's state is that of the chosen records; its term (:mod:`.leader_term`) starts,
+and it registers. Replica locations are not logged: the chunk servers report them to each new master. A candidate that is
+elected but cannot lead the log, because it cannot reach a quorum of the masters, steps down, so that another may try.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ class MasterParts:
     """Context that the masters of a cell share.
 
     ``origin``: the state before the first record. ``core_of(config, state, epoch, now)`` makes a deciding core.
-    ``on_turn()`` is called when a term has begun or ended, ``before_decision()`` before each request,
+    ``on_turn()`` is called when a term has started or ended, ``before_decision()`` before each request,
     ``after_decision()`` after each input of the core and at the end of a term.
     """
 
@@ -108,7 +108,7 @@ class MasterParts:
 
 
 class MasterServer(ElectedServer[LeaderTerm]):
-    """A master process through all its restarts; ``term`` is there while it is the active master."""
+    """A master process through all its restarts; ``term`` is set while it is the active master."""
 
     def __init__(
         self,
@@ -127,7 +127,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self.disk = machine.disks[0]
         #: What its replica of the log holds; None before the first start.
         self.records: MasterLog | None = None
-        # For the ground truth: the longest log of an earlier incarnation, and the life of the disk at the last start.
+        # For the ground truth: the longest log of an earlier incarnation, and the disk's incarnation at the last start.
         self._earlier_records: MasterLog | None = None
         self._disk_life = self.disk.life
         name = f"{MASTER_ROLE}-{member}"
@@ -201,7 +201,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
             self._try_to_lead(self._sim.now + self._parts.config.election.give_up)
 
     def deposed(self) -> None:
-        """Lead the log no longer."""
+        """Resign the leadership of the log."""
         self._stop_campaign()
         if self.process.alive:
             self._log.resign()
@@ -246,7 +246,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
             self._try_to_lead(self._sim.now + self._parts.config.election.give_up)
 
     def ended(self, term: LeaderTerm) -> None:
-        """End what the term had under way."""
+        """Cancel the term's work in progress."""
         term.end()
         self._sim.emit(MasterStopped(self.machine.name, term.epoch))
         self._parts.after_decision()

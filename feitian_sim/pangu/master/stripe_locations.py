@@ -36,7 +36,7 @@ class StripeLocations:
     def losses_left(self, chunk: int) -> int:
         """The fewest further losses that destroy data of the stripe without this piece; 0 if it cannot be rebuilt.
 
-        It stands where a replicated chunk has its number of copies.
+        It corresponds to the number of copies of a replicated chunk.
         """
         stripe, piece = self.table.place_of(chunk)
         missing = self.missing(stripe) | 1 << piece
@@ -45,7 +45,7 @@ class StripeLocations:
         return margin + 1 if margin >= 0 else int(self.code.reads(piece, missing) is not None)
 
     def place(self, stripe: int) -> StripePlace:
-        """The place of a stripe, as clients and chunk servers are told."""
+        """The location of a stripe, as sent to clients and chunk servers."""
         members = self.table.members(stripe)
         rows = np.array(members, dtype=np.int64)
         there = rows != NONE
@@ -58,8 +58,8 @@ class StripeLocations:
     ) -> tuple[int, ...] | None:
         """The pieces from which to rebuild one now; None if it must wait for servers that are ``full``.
 
-        It rather waits than reads more: a local group serves if it is whole. Servers that were ``tried`` are left out
-        where others do. Among the rest, those with the least ``load`` serve, equal ones in turn.
+        It prefers waiting to reading more: a local group is used if it is whole. Servers that were ``tried`` are excluded
+        if others suffice. Among the rest, those with the least ``load`` are used, ties in turn.
         """
         piece, missing = stripe.chunks.index(chunk), stripe.missing
         suspect = stripe.on(tried)

@@ -48,7 +48,7 @@ class StripeTable:
         return range(self._dataset_stripes, self.count)
 
     def load(self, chunks: int) -> None:
-        """Begin with the stripes of a dataset of so many chunks."""
+        """Initialize with the stripes of a dataset of ``chunks`` chunks."""
         self._dataset_chunks, self._dataset_stripes = chunks, self.code.groups_for(chunks)
 
     def add(self, members: tuple[int, ...], servers: tuple[int, ...]) -> None:

@@ -1,4 +1,4 @@
-"""Trace facts of masters, for checkers: each record applied, the state that results, the clones and drops ordered."""
+"""Trace facts of masters, for checkers: applied records, the resulting state, clone and drop commands."""
 
 from __future__ import annotations
 
@@ -115,7 +115,7 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
 def _instead(context: MasterContext, command: CloneChunk, copies: int, target: int) -> int:
     """A waiting chunk with fewer copies that could have taken exactly these slots; -1 if there is none.
 
-    Chunks of random access files do not count: their replicas take a new version between the plan and the order.
+    Chunks of random access files do not count: their replicas take a new version between the plan and the command.
     """
     table, source = context.state.chunks, command.source
     if command.chunk in table.blocks:
@@ -136,11 +136,11 @@ def _instead(context: MasterContext, command: CloneChunk, copies: int, target: i
 def drops_ordered(
     context: MasterContext, server: int, chunks: Iterable[int], cause: Send | None
 ) -> Iterator[DropOrdered]:
-    """An order to drop replicas as facts, for the sealed chunks that a file needs.
+    """A drop command as facts, for the sealed chunks that a file needs.
 
-    A server that was retired is left out: it may be switched off at any time, so its replicas count for nothing.
+    A retired server is skipped: it may be switched off at any time, so its replicas do not count.
 
-    ``cause``: the command whose answer has led to the order; None if there is none.
+    ``cause``: the command whose answer led to the drop command; None if there is none.
     """
     table, view = context.state.chunks, context.view
     for chunk in () if context.state.roster.is_out(server) else chunks:

@@ -1,4 +1,4 @@
-"""The disk use and the capacity of each machine, as arrays that are kept up by the machines where they have changed."""
+"""Disk use and capacity of each machine, as arrays that are updated incrementally when machines change."""
 
 from __future__ import annotations
 

@@ -86,7 +86,7 @@ class GroundTruth:
             sim.facts.subscribe(MachineSwitchedOff, self._tell_removed)
 
     def _note_changes(self) -> None:
-        """Note each server whose replicas or machine change: the others need not be looked at again."""
+        """Track the servers whose replicas or machine change, so that the others need no rescan."""
         index = {keeper.machine.name: server for server, keeper in self._keepers.items()}
 
         def note(server: int) -> None:
@@ -103,7 +103,7 @@ class GroundTruth:
             self._sim.facts.subscribe(what, note_machine)
 
     def load(self) -> None:
-        """The dataset was just placed: its replicas need not be looked for."""
+        """Initialize from a dataset that was just placed, without scanning for its replicas."""
         self._up.load(self.state())
         self._risk.load()
 
@@ -112,7 +112,7 @@ class GroundTruth:
         return self._up.refreshed(state)
 
     def shortfall(self) -> Shortfall:
-        """The chunks that lack replicas on machines that are up."""
+        """The chunks that are under-replicated on machines that are up."""
         return self._up.shortfall(self.state())
 
     # Probes
@@ -179,7 +179,7 @@ class GroundTruth:
         return Space(int(lengths.sum()), int(lengths[table.coded].sum()), stored_bytes)
 
     def survival(self) -> Survival:
-        """Look for a good replica of every chunk, on machines that are up and on those that are down."""
+        """Search for a good replica of every chunk, on machines that are up and on those that are down."""
         state = self.state()
         shortfall = self._up.shortfall(state)
         chunks = sum(shortfall.by_level) if state.chunks.stripes is None else int(_of_files(state.chunks).sum())
@@ -199,7 +199,7 @@ class GroundTruth:
         return core.context.state if core is not None else self._durable.state()
 
     def promises(self) -> Promises:
-        """Look for everything that was acknowledged, on the disks and in the durable log."""
+        """Check that everything acknowledged is on the disks and in the durable log."""
         files = self._acknowledged.files
         if not files:
             return Promises(0, 0, 0)
@@ -329,7 +329,7 @@ class DurableState:
     def __init__(self, masters: Masters, snapshot: Callable[[], MasterState]) -> None:
         self._masters = masters
         self._snapshot = snapshot
-        # Made when it is first asked for: the dataset is loaded after this object is made.
+        # Created lazily: the dataset is loaded after this object is made.
         self._known: MasterState | None = None
 
     def state(self) -> MasterState:

@@ -1,4 +1,4 @@
-"""The number of good replicas of each chunk on the disks, kept up by the servers whose replicas have changed."""
+"""The number of good replicas of each chunk on the disks, updated incrementally for changed servers."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ Part = npt.NDArray[np.int64] | list[int]
 
 
 class IntactCount:
-    """The number of good replicas of each chunk on the servers that count, and the chunks that lack some.
+    """The number of good replicas of each chunk on the servers that count, and the under-replicated chunks.
 
-    ``counts``: whether a server counts. :meth:`note` must be called for each server of which that or a replica changes.
+    ``counts``: whether a server counts. :meth:`note` must be called whenever that, or one of its replicas, changes.
     """
 
     def __init__(self, keepers: dict[int, LocalReplicas], replicas: int, counts: Callable[[LocalReplicas], bool]) -> None:
@@ -35,7 +35,7 @@ class IntactCount:
         self._shortfall: Shortfall | None = None
 
     def load(self, state: MasterState) -> None:
-        """Begin with a dataset that was just placed: the servers hold all replicas of each chunk, so none is counted."""
+        """Initialize from a dataset that was just placed: all replicas exist, so no counting is needed."""
         self._state = state
         self._found = constant(self._replicas if state.chunks.stripes is None else 1, state.chunks.count, np.int8)
         self._shortfall = Shortfall(state.chunks, self._replicas)
@@ -45,7 +45,7 @@ class IntactCount:
         self._noted = {server: None for server, keeper in self._keepers.items() if not self._counts(keeper)}
 
     def note(self, server: int) -> None:
-        """Something has changed on this server: look at it the next time."""
+        """Mark this server as changed, to be rescanned at the next refresh."""
         self._noted[server] = None
 
     def refreshed(self, state: MasterState) -> Counts:
@@ -54,7 +54,7 @@ class IntactCount:
         return self._found[: state.chunks.count]
 
     def shortfall(self, state: MasterState) -> Shortfall:
-        """Number of sealed chunks that lack replicas now."""
+        """Number of sealed chunks that are under-replicated now."""
         table = state.chunks
         if self._shortfall is None or state is not self._state:
             self._state, self._raises_seen = state, 0
@@ -124,7 +124,7 @@ class ServerShare:
             self._rows_revision = store.rows_revision
         changes = self._unknown + store.changes[self._changes_seen :]
         self._changes_seen = len(store.changes)
-        # The durable log may lag behind: chunks that it does not know yet are looked at again later.
+        # The durable log may lag behind: chunks that it does not know yet are checked again later.
         self._unknown = [chunk for chunk in changes if chunk >= state.chunks.count]
         changes += filter(store.is_own, raised)
         own = [chunk for chunk in dict.fromkeys(changes) if self._look_again(chunk, found, state)]
@@ -137,7 +137,7 @@ class ServerShare:
         return bool(self.keeper.store.untouched(np.array(raised, dtype=np.int64))[0].any())
 
     def _look_again(self, chunk: int, found: Counts, state: MasterState) -> bool:
-        """Count a replica that is no row anew; returns whether the count has changed."""
+        """Recount a replica that is not stored as a row; returns whether the count has changed."""
         # A replica that turned from a row into an object has left the rows by now.
         intact = (
             chunk < state.chunks.count

@@ -18,7 +18,7 @@ from feitian_sim.pangu.messages import Holdings
 
 
 class Masters:
-    """All masters. ``term`` is that of the active one; if several take themselves for it, of the newest."""
+    """All masters. ``term`` is that of the active one; if several believe they are active, of the newest."""
 
     def __init__(self, servers: Sequence[MasterServer]) -> None:
         self.servers = tuple(servers)
@@ -58,8 +58,8 @@ class Masters:
     def durable_records(self) -> Sequence[Record]:
         """The records that are chosen and still on a quorum of the masters' disks: what a next master would recover.
 
-        A record is chosen once a quorum has it durably, so the longest log that any master has applied tells which are.
-        They are lost to a quorum unless the disks of more than half of the masters still work.
+        A record is chosen once a quorum has it durably, so the longest log that any master has applied shows which are.
+        They count as lost unless the disks of more than half of the masters still work.
         """
         logs = [server.records for server in self.servers if server.records is not None]
         if self.active is None:
@@ -72,7 +72,7 @@ class Masters:
         return longest.records if sound > len(self.servers) // 2 else ()
 
     def run(self, effects: Sequence[Effect]) -> None:
-        """Carry out what the core of the active master has decided."""
+        """Execute the effects of the active master's core."""
         term = self.term
         assert term is not None, "no master is active"
         term.run(list(effects))
@@ -90,7 +90,7 @@ class Masters:
         return active is not None and _epoch(active) == epoch and active.hears(machine, address)
 
     def knows(self, report: Holdings) -> bool:
-        """Whether a report of a registered server would tell the active master nothing new."""
+        """Whether a report of a registered server would change nothing at the active master."""
         core = self.core
         return core is not None and core.knows(report)
 

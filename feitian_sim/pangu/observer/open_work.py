@@ -104,10 +104,10 @@ class OpenWork:
         return core is None or not core.context.settled or not all(map(self._risk.is_serving, core.context.registered))
 
     def _of_masters(self) -> Iterator[Unfinished]:
-        """Failures that were not detected yet, fail-overs, drains, repairs and moves.
+        """Failures that were not detected yet, failovers, drains, repairs and moves.
 
-        Only a settled master knows the repairs and has moves. Without one, missing replicas are yet to be queued,
-        and the moves of the last settled master count.
+        Only a settled master knows the repairs and has moves. Without one, missing replicas are yet to be queued, and the
+        moves of the last settled master count.
         """
         for since_ns in self._silent.values():
             yield Unfinished(ServerDead.kind, "", "", since_ns, 1)
@@ -126,9 +126,9 @@ class OpenWork:
         yield from self._left_moves
 
     def _open_corruptions(self) -> Iterator[Unfinished]:
-        """Corrupt replicas that were found, as far as their chunks lack replicas.
+        """Corrupt replicas that were found, as far as their chunks are still under-replicated.
 
-        Another master than the one that found them does not know which they were, and reports no repair.
+        After a failover the new master does not know which they were, and reports no repair.
         """
         if not self._corrupt:
             return

@@ -49,7 +49,7 @@ class RepairLimitMonitor:
         self._sim.final_probes.append(self._emit)
 
     def update(self) -> None:
-        """Call after each decision of a master, and when a term has begun or ended."""
+        """Call after each decision of a master, and when a term has started or ended."""
         self._account()
         core = self._masters.core
         self._running, self._waits_for = (0, limits.NONE) if core is None else core.repair_state()

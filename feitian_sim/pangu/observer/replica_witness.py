@@ -1,7 +1,7 @@
 """The replica witness: publishes what the disks hold, so that checkers can compare it with what clients were promised.
 
-It reads the disks when a chunk is sealed, a replica is copied, a drop is ordered, a random access file is flushed, and at
-the end. It computes the checksums anew, and asks no server whether a replica is sound. Without a checker it does nothing.
+It reads the disks when a chunk is sealed, a replica is copied, a drop is commanded, a random access file is flushed, and
+at the end. It recomputes the checksums instead of trusting the servers. Without a checker it does nothing.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ from feitian_sim.pangu.trace_facts import (
 
 
 class ReplicaWitness:
-    """The replica witness of one cell. It subscribes after the checkers: they hear of a cause before its survey."""
+    """The replica witness of one cell. It subscribes after the checkers, so they see a cause before its survey."""
 
     def __init__(self, sim: Simulation, keepers: dict[int, LocalReplicas], masters: Masters) -> None:
         self._sim = sim

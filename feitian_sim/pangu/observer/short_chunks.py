@@ -1,7 +1,7 @@
-"""Short chunks: samples of how many chunks on the disks of each server lack a replica, by the ground truth.
+"""Samples of the number of under-replicated chunks on the disks of each server, by ground truth.
 
-Only the servers that ``cluster.sample_machines`` names are sampled, since a sample looks at all their replicas while any
-chunk is short.
+Only the servers that ``cluster.sample_machines`` names are sampled, since a sample scans all their replicas while any
+chunk is under-replicated.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class ShortChunkSampling:
         self._told: dict[str, int] = {}
 
     def sample(self) -> None:
-        """Publish the number of each server for which it has changed."""
+        """Publish the count of each server for which it has changed."""
         if not self._sim.facts.wants(ShortChunks):
             return
         shortfall = self._truth.shortfall()

@@ -1,4 +1,4 @@
-"""Shortfall: how many sealed chunks lack no replica, one, two and so on, kept up by the chunks that have changed."""
+"""Shortfall: how many sealed chunks are missing 0, 1, 2, ... replicas, updated incrementally."""
 
 from __future__ import annotations
 
@@ -14,22 +14,21 @@ from feitian_sim.pangu.master.stripe_table import StripeTable
 
 Ints = npt.NDArray[np.int64]
 _BLOCK_ROWS = 1 << 20
-#: Up to so many chunks are cheaper one by one than as arrays.
+#: Up to this many chunks are cheaper to update one by one than as arrays.
 _FEW = 64
 
 
 class Shortfall:
-    """The sealed chunks of one table, by the number of ``replicas`` that they lack.
+    """The sealed chunks of one table, by how many of their ``replicas`` are missing.
 
-    A stripe counts as one chunk, which lacks its missing pieces.
+    A stripe counts as one chunk, and its pieces as replicas.
     """
 
     def __init__(self, table: ChunkTable, replicas: int) -> None:
         self._table = table
         self._replicas = replicas
         self._settled_seen = 0
-        # Replicas that each chunk lacks; one more than all: it is open or coded, or no file has it. Longer than
-        # the table.
+        # Missing replicas of each chunk; replicas + 1 if it is open or coded, or no file has it. Longer than the table.
         self._lacks = np.zeros(0, dtype=np.int8)
         self._known = 0
         # Of the chunks that are not coded.
@@ -38,7 +37,7 @@ class Shortfall:
 
     @property
     def by_level(self) -> list[int]:
-        """Chunks that lack 0, 1, ... replicas."""
+        """Numbers of chunks that are missing 0, 1, ... replicas."""
         levels = self._chunks[:-1]
         if self._stripes is None:
             return levels
@@ -51,13 +50,13 @@ class Shortfall:
 
     @property
     def critical(self) -> int:
-        """Chunks and stripes that lack something, and survive no further loss for certain."""
+        """Degraded chunks and stripes that one further loss may destroy."""
         chunks = sum(self._chunks[max(1, self._replicas - 1) : -1])
         return chunks + (0 if self._stripes is None else self._stripes.critical)
 
     @property
     def missing(self) -> int:
-        """Replicas that all chunks together lack."""
+        """Total number of missing replicas."""
         return sum(level * chunks for level, chunks in enumerate(self.by_level))
 
     @property
@@ -66,7 +65,7 @@ class Shortfall:
         return sum(self._chunks[1:-1]) + (0 if self._stripes is None else self._stripes.under_replicated)
 
     def short_among(self, chunks: Ints) -> int:
-        """Number of these chunks that lack a replica, or whose stripe lacks a piece."""
+        """Number of these chunks that are missing a replica, or whose stripe is missing a piece."""
         lacks = self._lacks[chunks[chunks < self._known]]
         pieces = 0 if self._stripes is None else self._stripes.short_among(chunks)
         return pieces + int(((lacks > 0) & (lacks <= self._replicas)).sum())
@@ -80,7 +79,7 @@ class Shortfall:
         if table.count > len(self._lacks):
             self._lacks = grown(self._lacks, table.count)
         if self._stripes is None and table.count - known + len(settled) + sum(map(len, changed)) <= _FEW:
-            # New chunks begin as those that lack nothing.
+            # New chunks start at level 0: nothing missing.
             self._chunks[0] += table.count - known
             self._update_each(good, chain(range(known, table.count), settled, *changed))
             return
@@ -131,14 +130,14 @@ class Shortfall:
 
 
 class StripeShortfall:
-    """The stripes of one table that lack pieces."""
+    """The stripes of one table that are missing pieces."""
 
     def __init__(self, chunks: ChunkTable, stripes: StripeTable) -> None:
         self._chunks = chunks
         self._stripes = stripes
-        # Of each stripe that lacks pieces: how many, whether it is critical, and its chunks that cannot be read.
+        # For each degraded stripe: its missing pieces, whether it is critical, and its unreadable chunks.
         self._short: dict[int, tuple[int, bool, int]] = {}
-        # The chunks of those stripes; None until they are asked for.
+        # The chunks of those stripes; None until first needed.
         self._members: set[int] | None = None
         self._by_level = [0] * (stripes.code.width + 1)
         self.critical = 0
@@ -146,7 +145,7 @@ class StripeShortfall:
 
     @property
     def by_level(self) -> list[int]:
-        """Stripes that lack 0, 1, ... pieces."""
+        """Numbers of stripes that are missing 0, 1, ... pieces."""
         return [self._stripes.count - self._stripes.removed_count - len(self._short), *self._by_level[1:]]
 
     @property
@@ -155,13 +154,13 @@ class StripeShortfall:
         return sum(len(self._stripes.of_files(stripe)) for stripe in self._short)
 
     def short_among(self, chunks: Ints) -> int:
-        """Number of these chunks whose stripe lacks a piece."""
+        """Number of these chunks whose stripe is missing a piece."""
         if self._members is None:
             self._members = {chunk for stripe in self._short for chunk in self._stripes.members(stripe)}
         return len(self._members.intersection(chunks.tolist()))
 
     def update(self, good: Counts, changed: Ints) -> None:
-        """Look at the stripes of these coded chunks again."""
+        """Re-evaluate the stripes of these coded chunks."""
         stripes, self._members = self._stripes, None
         for stripe in stripes.stripes_of(changed.tolist()):
             self._count(self._short.pop(stripe, (0, False, 0)), -1)

@@ -18,7 +18,7 @@ from feitian_sim.kernel import Stream
 from feitian_sim.pangu.placement.cluster_view import ClusterView
 from feitian_sim.pangu.placement.policy import Ints, PlacementImpossible, PlacementPolicy, Servers
 
-#: Draws for a row before ``next_server`` is asked.
+#: Draws for a row before falling back to ``next_server``.
 _TRIES = 16
 #: Only stripes have more servers than this. Few domains may be left beside them, so each of them adds ``_TRIES`` draws.
 WIDE = 8
@@ -63,10 +63,10 @@ def fill_in_blocks(
     draw: Callable[[ClusterView, int, int], Ints],
     block_rows: int = 1 << 16,
 ) -> Servers:
-    """Rows of servers for chunks of ``sizes`` bytes, as ``draw(view, count, size)`` gives them, as far as they fit.
+    """Rows of servers for chunks of ``sizes`` bytes, from ``draw(view, count, size)``, as far as they fit.
 
-    Rows that overfill a server are drawn again. Where ``draw`` finds no room for the largest chunk, ``place`` is asked
-    for one chunk after the other. Raises :class:`PlacementImpossible`.
+    Rows that overfill a server are drawn again. If ``draw`` finds no room for the largest chunk, ``place`` is called for
+    each chunk in turn. Raises :class:`PlacementImpossible`.
     """
     filling = view.copy()
     rows = np.empty((len(sizes), replicas), dtype=np.int32)
@@ -148,7 +148,7 @@ def not_taken(servers: Ints, chosen: Ints) -> npt.NDArray[np.bool_]:
 
 
 def _differs(one: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.integer]]) -> npt.NDArray[np.bool_]:
-    """Mask of the rows in which ``one`` differs from every column. Column by column, since rows are short."""
+    """Mask of the rows in which ``values`` differs from every column. Column by column, since rows are short."""
     differs = np.ones(len(one), dtype=np.bool_)
     for column in columns:
         differs &= column != one

@@ -26,18 +26,18 @@ from feitian_sim.pangu.placement.policy import (
 
 
 class CellPlacement(PlacementPolicy):
-    """Servers cut into disjoint cells over as many racks as can be; a chunk in one cell, on distinct racks of it.
+    """Servers cut into disjoint cells that span many racks; a chunk lies in one cell, on distinct racks.
 
     This is how storage is partitioned in practice: MinIO's erasure sets, the cells of Amazon ("Reducing the scope of
     impact with cell-based architecture", AWS Well-Architected, 2023), partitioned clusters in the terms of Cidon et al.
     (Copysets, ATC 2013). Nothing is lost unless a burst takes as many servers of one cell as there are replicas: of N
     servers in cells of c at most ``N / c * C(c, R)`` copysets are used, and the scatter width is c - 1. A server is
-    rebuilt from the c - 1 others of its cell only, so repair is slow, and a cell that fails loses much at once. Within
-    a cell load is even where servers are equal, which the policy assumes; small ones fill first. A cluster that grows
-    gets whole cells, and nothing that is there moves.
+    rebuilt from the c - 1 others of its cell only, so repair is slow, and a cell that fails loses much at once. Within a
+    cell load is even if servers are equal, which the policy assumes; small ones fill first. A cluster that grows gets
+    whole cells, and no existing data moves.
 
-    Cells have at most ``cell_size`` servers, but no fewer than replicas, and differ by one at most. A repair
-    that finds no room in the chunk's cell leaves it.
+    Cells have at most ``cell_size`` servers, but no fewer than replicas, and differ in size by at most one. A repair that
+    finds no room in the chunk's cell goes outside it.
     """
 
     kind: Literal["cell"] = "cell"
@@ -84,7 +84,7 @@ class CellPlacement(PlacementPolicy):
             return int(stream.choice(whole))
         near = free[self.cells[free] == self.cells[chosen[0]]]
         if relaxed:
-            # In order of what is given up: nothing, distinct racks, the cell.
+            # Relax the constraints in this order: none, distinct racks, the cell.
             elsewhere = ~np.isin(view.rack, view.rack[list(chosen)])
             wishes = (near[elsewhere[near]], near, free[elsewhere[free]], free)
             return int(stream.choice(next(wish for wish in wishes if len(wish))))

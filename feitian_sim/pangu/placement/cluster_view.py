@@ -8,7 +8,7 @@ import numpy as np
 import numpy.typing as npt
 
 Ints = npt.NDArray[np.int64]
-#: Up to so many elements are set faster one by one than as an array.
+#: Up to this many elements are faster to set one by one than as an array.
 _FEW = 8
 
 
@@ -59,9 +59,9 @@ class ClusterView:
         return self.used_bytes[servers] / np.maximum(self.capacity_bytes[servers], 1)
 
     def by_disks(self, amount: int) -> Ints:
-        """Limits of the servers where one with the mean number of disks has ``amount``: in proportion, 1 at least.
+        """Per-server limits in proportion to disks: ``amount`` for the mean number of disks, and at least 1.
 
-        Equal where all servers have as many disks. A limit protects disks, so it belongs to each of them, as Ceph's
+        They are equal if all servers have as many disks. A limit protects disks, so it scales with them, as Ceph's
         osd_max_backfills does.
         """
         with_disks = max(1, int(np.count_nonzero(self.disks)))
@@ -72,7 +72,7 @@ class ClusterView:
         return np.array(limits, dtype=np.int64)[places]
 
     def candidates(self, exclude: Sequence[int] = (), size_bytes: int = 0, apart_from: Sequence[int] = ()) -> Ints:
-        """Living servers that accept replicas and have so much free space, ascending, without ``exclude``.
+        """Live servers that accept replicas and have ``size_bytes`` free, ascending, without ``exclude``.
 
         ``apart_from``: servers with which they must share neither rack nor power domain.
         """

@@ -17,14 +17,14 @@ from feitian_sim.pangu.placement.policy import Ints
 class CrushPlacement(HashedGroupsPlacement):
     """A chunk's placement group is hashed to distinct racks, then to a server of each (CRUSH; Weil et al., SC 2006).
 
-    Both steps draw straws weighted by capacity (straw2). A rack that the group has already, or whose server for the
-    group cannot be used, is refused, and the replica's next attempt starts again at the racks: the groups of a dead
-    server go to servers of the whole cluster, not of its rack. Which server of a rack a group has does not depend on
-    the attempt (Ceph's chooseleaf_stable), so that a replica that merely changes its rank does not move.
+    Both steps draw straws weighted by capacity (straw2). A rack that the group has already, or whose server for the group
+    cannot be used, is rejected, and the replica's next attempt starts again at the racks: the groups of a dead server go
+    to servers of the whole cluster, not of its rack. Which server of a rack a group has does not depend on the attempt
+    (Ceph's chooseleaf_stable), so that a replica that merely changes its rank does not move.
 
-    With g replicas of groups on a server its load deviates by ``1 / sqrt(g)`` (10 % by default; Ceph evens it out with
-    a balancer, which is left out here). When a rack joins N equal ones, little more than ``1 / (N + 1)`` of the
-    replicas move, all but a few of them to it. Copysets are as many as groups, so a burst loses less often than with
+    With g replicas of groups on a server its load deviates by ``1 / sqrt(g)`` (10 % by default; Ceph evens it out with a
+    balancer, which is left out here). When a rack joins N equal ones, little more than ``1 / (N + 1)`` of the replicas
+    move, all but a few of them to it. There are as many copysets as groups, so a burst loses data less often than with
     ``rack-spread``, and the scatter width is at most 2 g for three replicas. All repair crosses racks.
     """
 

@@ -19,7 +19,7 @@ import numpy.typing as npt
 
 
 def position(server: Any, rank: Any, disks: Any) -> Any:
-    """Where in the capacity of a server with so many disks the piece of this rank lies, in [0, 1).
+    """Position in [0, 1) of the piece of this rank within the capacity of a server with ``disks`` disks.
 
     Takes integers or int64 arrays. The draw is a 32-bit hash whose products stay below 2**63, so numpy, numba and Python
     give the same result. ``batched/loops.py`` compiles this function: touch that file after a change, for numba's cache.

@@ -180,7 +180,7 @@ class HashedGroupsPlacement(PlacementPolicy):
         return cluster
 
     def _table(self, cluster: ClusterMap, usable: Mask) -> GroupTable:
-        """The groups when only these servers are usable; kept until others are asked for."""
+        """The groups when only these servers are usable; cached for the last set of servers."""
         usable = usable & cluster.with_disks
         if (usable == cluster.with_disks).all():
             return cluster.home

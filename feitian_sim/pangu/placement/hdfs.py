@@ -25,9 +25,9 @@ from feitian_sim.pangu.placement.policy import (
 class HdfsPlacement(PlacementPolicy):
     """The writer's machine (or any), then another rack, then another machine of that second rack, then any.
 
-    Source: Shvachko et al., HDFS, MSST 2010, section 3.3 (BlockPlacementPolicyDefault, which makes do with fewer
-    racks rather than refuse). One hop between racks a write; the loss of two racks can lose a chunk. Assumes equal
-    servers: small ones fill first, until HDFS's Balancer evens the shares out.
+    Source: Shvachko et al., HDFS, MSST 2010, section 3.3 (BlockPlacementPolicyDefault, which accepts fewer racks rather
+    than fail). One hop between racks per write; the loss of two racks can lose a chunk. Assumes equal servers: small ones
+    fill first, until HDFS's Balancer evens the shares out.
     """
 
     kind: Literal["hdfs"] = "hdfs"

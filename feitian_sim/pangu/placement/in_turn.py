@@ -33,10 +33,10 @@ def place_in_turn(
 ) -> Servers:
     """Rows of servers on distinct racks for chunks of ``sizes`` bytes, each taking its space before the next is placed.
 
-    For a replica ``choices`` servers are drawn, uniformly with repetition, among those with room on the other racks.
-    Of the one kept so far and the next, the less full is kept with probability ``preference``, and the former where
-    their shares of used space differ by less than ``tolerance``. Where racks do not suffice, ``policy.place`` is
-    asked, which may raise :class:`PlacementImpossible`. ``domain``: by server, what stands in the place of its rack.
+    For a replica ``choices`` servers are drawn, uniformly with repetition, among those with room on the other racks. Of
+    the one kept so far and the next, the less full is kept with probability ``preference``, and the former if their
+    shares of used space differ by less than ``tolerance``. If there are too few racks, it falls back to ``policy.place``,
+    which may raise :class:`PlacementImpossible`. ``domain``: by server, the failure domain to use instead of its rack.
     """
     filling = view.copy()
     rack = view.rack if domain is None else domain

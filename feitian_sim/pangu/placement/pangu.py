@@ -24,7 +24,7 @@ from feitian_sim.pangu.placement.policy import (
     on_other_domains,
 )
 
-#: Replicas from which on a dataset is placed by a compiled loop.
+#: Number of replicas from which a dataset is placed by a compiled loop.
 _COMPILED_FROM = 3_000_000
 
 
@@ -55,16 +55,16 @@ class PanguPlacement(PlacementPolicy):
         if not len(free):
             free = free_servers(view, chosen, exclude, size_bytes)
             free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
-            # With as few power domains as replicas, sharing one is better than refusing.
+            # With as few power domains as replicas, sharing one is better than failing.
             free = on_other_domains(view, free, chosen, view.power_domain, "power domains", relaxed=True)
         return self._emptiest(view, free, stream)
 
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """Columns of servers, each the emptiest of its ``sample``, as full as they were a few chunks a server before.
+        """Columns of servers, each the emptiest of its ``sample``; the use seen lags by a few chunks per server.
 
-        A million chunks or more are placed one after the other by a compiled loop, which is worth its start there.
+        A million chunks or more are placed one after the other by a compiled loop, whose start-up cost pays off there.
         """
         if count * replicas >= _COMPILED_FROM and len(np.unique(view.power_domain[view.candidates()])) >= replicas:
             from feitian_sim.pangu.placement.in_turn import place_in_turn
@@ -90,7 +90,7 @@ class PanguPlacement(PlacementPolicy):
 
     def _column(self, view: ClusterView, free: Ints, chosen: Ints, stream: Stream) -> Ints:
         other_rack, other_domain = apart(view.rack), apart(view.power_domain)
-        # With every power domain in the row already, sharing one is better than refusing.
+        # With every power domain in the row already, sharing one is better than failing.
         both = len(np.unique(view.power_domain[free])) > chosen.shape[1]
 
         def fits(servers: Ints, beside: Ints) -> npt.NDArray[np.bool_]:

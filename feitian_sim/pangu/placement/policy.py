@@ -1,14 +1,14 @@
 """The contract of placement policies: which servers get the replicas of a chunk.
 
-A policy sees the servers (:class:`ClusterView`), the replicas that are there already, and a stream of draws. New chunks
-and repaired ones obey the same rule. Where fewer racks are left than the rule wants, a repair takes as many distinct
-ones as there are rather than leave a chunk at risk; ``satisfied`` tells whether the rule holds in full.
+A policy sees the servers (:class:`ClusterView`), the existing replicas, and a stream of draws. New chunks and repaired
+ones obey the same rule. If fewer racks are left than the rule wants, a repair takes as many distinct ones as there are
+rather than leave a chunk at risk; ``satisfied`` returns whether the rule holds in full.
 
-Under an erasure code a second instance of the policy places stripes. It is asked as for a chunk with as many replicas as
+Under an erasure code a second instance of the policy places stripes. It is called as for a chunk with as many replicas as
 a stripe has pieces.
 
-A policy may come from the user, so its answers are checked before they are used (:func:`chosen`). A server named twice,
-one that does not exist or one that is dead would otherwise cause an error much later and somewhere else.
+A policy may come from the user, so its answers are checked before they are used (:func:`chosen`). A duplicate, unknown or
+dead server would otherwise cause an error much later and somewhere else.
 """
 
 from __future__ import annotations
@@ -45,10 +45,10 @@ class PlacementPolicy(StrictModel):
     computes: ClassVar[bool] = False
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """Called once before anything is placed, with a stream of the policy's own: fix here what stays the same."""
+        """Called once before anything is placed, with the policy's own stream: set up fixed state here."""
 
     def refusal(self, width: int) -> str:
-        """Why the policy cannot place stripes of so many pieces, with the remedy; empty if it can."""
+        """The reason why the policy cannot place stripes of ``width`` pieces, with the remedy; empty if it can."""
         return ""
 
     def place(
@@ -117,7 +117,7 @@ class PlacementPolicy(StrictModel):
     def repair_many(self, view: ClusterView, free: Ints, holders: Ints, stream: Stream) -> Ints:
         """For each row of ``holders`` one more of the ``free`` servers, drawn as ``place`` would draw it: int64[n].
 
-        Optional, for batched repair. ``place`` is asked for the rows that get -1.
+        Optional, for batched repair. ``place`` is called for the rows that get -1.
         """
         return np.full(len(holders), -1)
 
@@ -178,13 +178,13 @@ def obeying(policy: PlacementPolicy, view: ClusterView, rows: Ints) -> Mask:
 
 
 def is_vectorised(policy: PlacementPolicy, many: str, *single: str) -> bool:
-    """Whether the method ``many`` stands for the ``single`` ones: no subclass has redefined one of them without it."""
+    """Whether the method ``many`` can replace the ``single`` ones: no subclass overrides one of them without it."""
     last = next(kind for kind in type(policy).__mro__ if any(name in vars(kind) for name in (many, *single)))
     return many in vars(last)
 
 
 def chosen(policy: PlacementPolicy, view: ClusterView, replicas: int, stream: Stream, **asked: Any) -> tuple[int, ...]:
-    """The checked answer of ``policy.place``: ``replicas`` living servers, all different and none of ``existing``.
+    """The checked answer of ``policy.place``: ``replicas`` live servers, all different and none of ``existing``.
 
     Raises PlacementImpossible as the policy does, ScenarioError for a wrong answer.
     """
@@ -210,7 +210,7 @@ def chosen_many(
     stream: Stream,
     sizes: npt.NDArray[np.int64],
 ) -> Servers:
-    """The checked answer of ``policy.place_many``: a row of different living servers for each chunk.
+    """The checked answer of ``policy.place_many``: a row of different live servers for each chunk.
 
     Raises PlacementImpossible as the policy does, ScenarioError for a wrong answer.
     """

@@ -17,15 +17,16 @@ _MOST_GROUPS = 1 << 16
 class RendezvousPlacement(HashedGroupsPlacement):
     """Highest random weight, on distinct racks (Thaler and Ravishankar, IEEE/ACM ToN 1998).
 
-    Every server has a hash with the group; the best of each rack are ranked, and the first so many taken. Weighted
-    by capacity w, the score is ``-w / ln(u)`` (Schindelhauer and Schomaker, SPAA 2005). A server that leaves moves
-    only its own replicas, one that joins takes only its share, with distinct racks too: the minimum, and evenly from
-    all. ``crush`` moves about as little and hashes racks first, so a group costs it a rack's servers instead of all.
+    Every server is hashed with the group; the best servers of each rack are ranked, and the top ones get the replicas.
+    Weighted by capacity w, the score is ``-w / ln(u)`` (Schindelhauer and Schomaker, SPAA 2005). A server that leaves
+    moves only its own replicas, one that joins takes only its share, with distinct racks too: the minimum, and evenly
+    from all. ``crush`` moves about as little and hashes racks first, so per group it scores one rack's servers instead of
+    all.
 
-    Chunks are hashed by group, since 10^7 chunks times 1,000 servers would be 10^10 hashes. With g replicas of groups
-    on a server its load deviates by ``1 / sqrt(g)`` (10 % by default, where a hash for each chunk would be as even as
-    ``rack-spread``). Copysets are as many as groups, so a burst loses less often than with ``rack-spread``, and the
-    scatter width is at most 2 g for three replicas. By default there are no more than 65,536 groups.
+    Chunks are hashed by group, since 10^7 chunks times 1,000 servers would be 10^10 hashes. With g replicas of groups on
+    a server its load deviates by ``1 / sqrt(g)`` (10 % by default, where a hash for each chunk would be as even as
+    ``rack-spread``). There are as many copysets as groups, so a burst loses data less often than with ``rack-spread``,
+    and the scatter width is at most 2 g for three replicas. By default there are no more than 65,536 groups.
     """
 
     kind: Literal["rendezvous"] = "rendezvous"

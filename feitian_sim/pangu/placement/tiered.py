@@ -20,16 +20,16 @@ Mask = npt.NDArray[np.bool_]
 class TieredPlacement(FixedGroupsPlacement):
     """All replicas but the last in a primary tier, the last in a backup tier (Cidon et al., ATC 2015).
 
-    Copysets are built greedily: a server that shares chunks with fewer than ``scatter_width`` others gets a copyset
-    with those that it shares none with and that have the fewest, on other racks. So there are about
-    ``N * scatter_width / (R (R - 1))`` of them, the fewest for that width, and a burst of failures in one tier, from
-    a bad kernel or a power feed, loses nothing while the other stands. Racks of a power domain go to the backup tier
+    Copysets are built greedily: a server that shares chunks with fewer than ``scatter_width`` others gets a copyset with
+    servers on other racks that are not its neighbours yet and have the fewest neighbours. So there are about ``N *
+    scatter_width / (R (R - 1))`` copysets, the fewest for that width, and a burst of failures in one tier, from a bad
+    kernel or a power feed, loses nothing while the other tier survives. Racks of a power domain go to the backup tier
     together. A server is rebuilt from about ``scatter_width`` others; all repair crosses racks.
 
     Load is even when the backup tier has one R-th of the servers, as it has by default with three replicas; servers in
     one copyset more than the rest hold that much more, up to a fifth with a width of ten. It assumes equal servers: a
-    copyset with a full member gets no more chunks. A single replica has no tier. Where a tier has no room the other
-    stands in for it.
+    copyset with a full member gets no more chunks. A single replica has no tier. If a tier has no room, the other is
+    used.
     """
 
     kind: Literal["tiered"] = "tiered"
@@ -67,7 +67,7 @@ class TieredPlacement(FixedGroupsPlacement):
         size_bytes: int,
         relaxed: bool,
     ) -> int:
-        """Any free server on another rack, of the tier that lacks a replica where it has one."""
+        """Any free server on another rack, if possible in the tier that is missing a replica."""
         free = free_servers(view, chosen, exclude, size_bytes)
         free = on_other_domains(view, free, chosen, view.rack, "racks", relaxed)
         backups = int(self._backup[list(chosen)].sum())

@@ -17,9 +17,10 @@ _TRIED = 16
 
 
 class GreedyRebalance(Rebalancer):
-    """Single moves from the fullest server to the emptiest that the rule allows, until no server is further than
-    ``max_deviation`` from the mean. At most the share ``misplaced`` of all bytes is on the move, and nothing begins
-    while a chunk lacks replicas.
+    """Greedy single moves from the fullest server to the emptiest that the placement rule allows.
+
+    It stops when no server is further than ``max_deviation`` from the mean. At most the share ``misplaced`` of all bytes
+    is in flight, and no move starts while a chunk is under-replicated.
 
     Source: docs.ceph.com, "Balancer Module" (upmap mode, upmap_max_deviation, target_max_misplaced_ratio; no changes
     while degraded). Expected: the narrowest distribution of all, the maximum deviation falling with every round.

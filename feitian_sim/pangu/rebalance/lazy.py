@@ -16,11 +16,11 @@ from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation
 
 
 class LazyRebalance(Rebalancer):
-    """New and repaired replicas go to servers that are more than ``margin`` emptier than all together.
+    """New and repaired replicas go to servers that are more than ``margin`` emptier than the cluster.
 
     Source: GFS, SOSP 2003, sec. 4.1 and 4.3 (new replicas on servers with below-average disk use; "gradually fills up a
-    new chunkserver rather than instantly swamps it"). Expected: no byte is copied; the imbalance goes as fast as data
-    is written; and all writes meet on the few new servers meanwhile, which is what the others are for.
+    new chunkserver rather than instantly swamps it"). Expected: no byte is copied; the imbalance shrinks as fast as data
+    is written; and meanwhile all writes concentrate on the few new servers, which the other rebalancers avoid.
     """
 
     kind: Literal["lazy"] = "lazy"
@@ -36,7 +36,7 @@ class LazyRebalance(Rebalancer):
         return []
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
-        """The scenario's policy, asked for the emptier servers first."""
+        """The scenario's policy, restricted to the emptier servers first."""
         return EmptierFirst.over(policy, self.margin)
 
     @property
@@ -59,7 +59,7 @@ class EmptierFirst(PlacementPolicy):
         return made
 
     def prepare(self, view: ClusterView, replicas: int, stream: Stream) -> None:
-        """As the policy below."""
+        """Delegates to the inner policy."""
         self._inner.prepare(view, replicas, stream)
 
     def place(
@@ -73,7 +73,7 @@ class EmptierFirst(PlacementPolicy):
         existing: Sequence[int] = (),
         size_bytes: int = 0,
     ) -> tuple[int, ...]:
-        """As many replicas as possible on the emptier servers, the others wherever the policy below puts them."""
+        """As many replicas as possible on the emptier servers, the others wherever the inner policy puts them."""
         chosen = list(existing)
         fuller = self._fuller(view)
         # A new chunk gets emptier servers as far as the rule allows. A policy that wants to choose all replicas at once
@@ -98,15 +98,15 @@ class EmptierFirst(PlacementPolicy):
     def place_many(
         self, view: ClusterView, count: int, replicas: int, stream: Stream, sizes: npt.NDArray[np.int64]
     ) -> Servers:
-        """The dataset is placed by the policy below, since it is there before anything could be unbalanced."""
+        """The inner policy places the dataset, since it exists before any imbalance."""
         return self._inner.place_many(view, count, replicas, stream, sizes)
 
     def satisfied(self, view: ClusterView, servers: Sequence[int]) -> bool:
-        """As the policy below."""
+        """Delegates to the inner policy."""
         return self._inner.satisfied(view, servers)
 
     def satisfied_many(self, view: ClusterView, rows: Ints) -> Mask:
-        """As the policy below."""
+        """Delegates to the inner policy."""
         return obeying(self._inner, view, rows)
 
     def _fuller(self, view: ClusterView) -> list[int]:

@@ -8,7 +8,7 @@ import numpy.typing as npt
 from feitian_sim.pangu.rebalance.rebalancer import Ints, Move, Situation, keeps_rule
 
 Floats = npt.NDArray[np.float64]
-#: Chunks of a server that are looked at, at most, for one that may go to a given target.
+#: Maximum number of a server's chunks that are examined to find one that may go to a given target.
 _LOOK_AT_MOST = 64
 
 
@@ -62,7 +62,7 @@ class Plan:
         return found
 
     def find(self, source: int, target: int, most_bytes: float = np.inf) -> Move | None:
-        """A move from ``source`` to ``target`` of at most so many bytes."""
+        """A move from ``source`` to ``target`` of at most ``most_bytes``."""
         if most_bytes < self._smallest_bytes or not (self.can_give(source) and self.can_give(target)):
             return None
         looked_at = 0
@@ -78,7 +78,7 @@ class Plan:
         return None
 
     def fitting(self, chunk: int, source: int, target: int, most_bytes: float = np.inf) -> Move | None:
-        """The move of ``chunk``, or None where it may not be made or is of more bytes than that."""
+        """The move of ``chunk``, or None if it is not allowed or exceeds ``most_bytes``."""
         size_bytes = int(self._situation.lengths[chunk])
         view = self.view
         if chunk in self._chosen or size_bytes > most_bytes:

@@ -1,9 +1,8 @@
 """The contract of rebalancers: which replicas go from fuller servers to emptier ones.
 
-A rebalancer gets a :class:`Situation` and returns moves; it knows no clock and waits for nothing. The master asks it
-again at every ``interval``, starts its moves as slots become free, and forgets those that have not begun by the next
-time. Moves have slots and a bandwidth of their own, and no server takes part in one while it repairs, so that repair
-goes first.
+A rebalancer gets a :class:`Situation` and returns moves; it has no clock and never waits. The master calls it at every
+``interval``, starts its moves as slots become free, and discards those that have not started by the next call. Moves have
+slots and a bandwidth of their own, and no server takes part in one while it repairs, so that repair goes first.
 """
 
 from __future__ import annotations
@@ -47,9 +46,9 @@ class Situation:
     chunks_on: Callable[[int], Ints]
     #: Servers with a replica of a chunk; of a coded one, with any piece of its stripe.
     holders: Callable[[int], tuple[int, ...]]
-    #: Moves that have begun and not ended.
+    #: Moves in progress.
     moves: Sequence[Move]
-    #: Chunks that lack replicas.
+    #: Number of under-replicated chunks.
     degraded: int
     #: Draws for rebalancers that need some.
     stream: Stream
@@ -112,7 +111,7 @@ class Rebalancer(StrictModel):
 
     @abstractmethod
     def plan(self, situation: Situation) -> list[Move]:
-        """The moves to begin, the most useful first. The same situation and draws give the same moves."""
+        """The moves to start, the most useful first. The same situation and draws give the same moves."""
 
     def placement(self, policy: PlacementPolicy) -> PlacementPolicy:
         """The policy by which new and repaired replicas are placed; the scenario's own unless redefined."""
@@ -120,7 +119,7 @@ class Rebalancer(StrictModel):
 
     @property
     def active(self) -> bool:
-        """Whether it ever plans moves; if not, the master never asks it."""
+        """Whether it ever plans moves; if not, the master never calls it."""
         return True
 
     def budget_bytes(self, situation: Situation) -> int:

@@ -10,17 +10,19 @@ from feitian_sim.kernel import Ratio, Stream
 from feitian_sim.pangu.rebalance.plan import Plan
 from feitian_sim.pangu.rebalance.rebalancer import Move, Rebalancer, Situation
 
-#: It ends after so many draws in a row that led to no move.
+#: Planning stops after this many consecutive draws without a move.
 _TRIES = 64
 
 
 class TwoChoicesRebalance(Rebalancer):
-    """While a server is more than ``threshold`` above the mean, one such server, a chunk of it and two targets are
-    drawn, and the chunk goes to the less full of the two, unless that would be the fuller one after it.
+    """Moves random chunks of over-full servers to the less full of two random targets.
 
-    Source: Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS 2001, applied to what is
-    there instead of what arrives. Expected: no server above the band, at a few more bytes than ``greedy`` and without
-    knowing all servers in order; servers below the band may remain when no server is above it.
+    While a server is more than ``threshold`` above the mean, one such server, a chunk of it and two targets are drawn.
+    The chunk goes to the less full target, unless that would then be fuller than the source.
+
+    Source: Mitzenmacher, "The power of two choices in randomized load balancing", IEEE TPDS 2001, applied to stored data
+    instead of arrivals. Expected: no server above the band, at a few more bytes than ``greedy`` and without sorting all
+    servers; servers below the band may remain when no server is above it.
     """
 
     kind: Literal["two-choices"] = "two-choices"

@@ -71,7 +71,7 @@ class LocalReconstruction(Redundancy):
     def margins(self, missing: Masks) -> npt.NDArray[np.int8]:
         """Further losses that each group certainly survives; -1 if it has lost data."""
         wide = missing.astype(np.int64)
-        # Global parities that are there and not needed yet.
+        # Global parities that are present and not needed yet.
         spare = self.global_count - counted(wide)
         # Whether a local group has used its parity and has more to lose.
         exposed = np.zeros(missing.shape, dtype=np.bool_)
@@ -94,11 +94,11 @@ class LocalReconstruction(Redundancy):
         return {}
 
     def fatal_sets(self, losses: int) -> int:
-        """How many of the sets of so many pieces are fatal."""
+        """The number of fatal sets of ``losses`` pieces."""
         return self._fatal_sets(losses, self.local_count)
 
     def losing_sets(self, losses: int) -> int:
-        """How many of the sets of so many pieces lose one given chunk: they are fatal, and hit its group twice."""
+        """The number of sets of ``losses`` pieces that lose one given chunk: fatal, and hitting its group twice."""
         return sum(
             comb(self.group_size, more) * self._fatal_sets(losses - 1 - more, self.local_count - 1, used=more)
             for more in range(1, min(self.group_size, losses - 1) + 1)
@@ -112,7 +112,7 @@ class LocalReconstruction(Redundancy):
         )
 
     def _fatal_sets(self, losses: int, groups: int, used: int = 0) -> int:
-        """Fatal sets among the global parities and so many local groups, where other losses need ``used`` parities."""
+        """Fatal sets among the global parities and ``groups`` local groups, if other losses need ``used`` parities."""
         # Sets by their size and by the number of local groups that they touch.
         sets = {(size, 0): comb(self.global_count, size) for size in range(self.global_count + 1)}
         for _ in range(groups):

@@ -99,7 +99,7 @@ class ReedSolomon(_AnyPieces):
 
 @dataclass(frozen=True)
 class Punctured(_AnyPieces):
-    """The remaining ``pieces`` of groups that lack some, of which ``tolerated`` more may be lost; possibly none."""
+    """The remaining ``pieces`` of degraded groups, of which ``tolerated`` more may be lost; possibly none."""
 
     pieces: int
     tolerated: int

@@ -28,7 +28,7 @@ def counted(masks: Masks) -> npt.NDArray[np.int8]:
 
 @dataclass(frozen=True)
 class Redundancy(ABC):
-    """Redundancy scheme. ``missing`` is always the bit mask of the pieces that are not there."""
+    """Redundancy scheme. ``missing`` is always the bit mask of the missing pieces."""
 
     def __post_init__(self) -> None:
         if self.width > MOST_PIECES:
@@ -65,7 +65,7 @@ class Redundancy(ABC):
         return self.margin(0) + 1
 
     def groups_for(self, chunks: int) -> int:
-        """Groups that hold so many chunks of data."""
+        """The number of groups needed for ``chunks`` chunks of data."""
         return -(-chunks // self.data_count)
 
     @abstractmethod
@@ -86,14 +86,14 @@ class Redundancy(ABC):
 
     @abstractmethod
     def fatal_sets(self, losses: int) -> int:
-        """How many of the sets of so many pieces are fatal."""
+        """The number of fatal sets of ``losses`` pieces."""
 
     @abstractmethod
     def losing_sets(self, losses: int) -> int:
-        """How many of the sets of so many pieces lose one given chunk of data."""
+        """The number of sets of ``losses`` pieces that lose one given chunk of data."""
 
     def mean_chunks_lost(self, losses: int) -> float:
-        """Chunks of data that are lost with a fatal set of so many pieces, on average."""
+        """The mean number of data chunks lost with a fatal set of ``losses`` pieces."""
         return self.data_count * self.losing_sets(losses) / self.fatal_sets(losses)
 
     def lost_counts(self, missing: Masks) -> npt.NDArray[np.int8]:

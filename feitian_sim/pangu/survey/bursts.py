@@ -1,13 +1,13 @@
-"""Bursts: what is lost when so many servers, any of them, fail for good at one time.
+"""Bursts (correlated failures): the data lost when F random servers fail permanently at the same time.
 
 A chunk is lost when all its servers are among the F that fail, out of N. Its chance is q = C(F,R)/C(N,R) wherever it
-lies, so the expected number of lost chunks is the same for every placement; what differs is how often anything is
-lost at all (Cidon et al., Copysets, ATC 2013), and so how much is lost at one time.
+lies, so the expected number of lost chunks is the same for every placement; what differs is how often anything is lost at
+all (Cidon et al., Copysets, ATC 2013), and so how much is lost at one time.
 
-P(any loss) is that some copyset in use fails. With S1 the sum of the sets' chances and S2 that of their pairs',
-S1 - S2 <= P <= S1 (Bonferroni). Where these lie close together, both are counted and P is exact to their distance.
-Elsewhere bursts are drawn by the estimator of Karp and Luby (FOCS 1983), whose relative error does not grow as P
-becomes small: P is S1 times the mean of 1/K, where K sets are lost in a burst that takes a set drawn beforehand.
+P(any loss) is that some copyset in use fails. With S1 the sum of the sets' chances and S2 that of their pairs', S1 - S2
+<= P <= S1 (Bonferroni). Where these lie close together, both are counted and P is exact to their distance. Elsewhere
+bursts are drawn by the estimator of Karp and Luby (FOCS 1983), whose relative error does not grow as P becomes small: P
+is S1 times the mean of 1/K, where K sets are lost in a burst that takes a set drawn beforehand.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from feitian_sim.pangu.survey.layout import Layout
 Ints = npt.NDArray[np.int64]
 #: S2 is counted while S1 is below this, and P taken as counted when S2 is less than this share of S1.
 _RARE, _CLOSE = 0.1, 0.06
-#: Bursts drawn at once, at most, and until half the interval is such a share of the value; the interval is of 95 %.
+#: Bursts drawn per block, their maximum number, and the relative half-width of the 95 % interval at which drawing stops.
 _BLOCK, _MOST, _NARROW = 256, 4096, 0.01
 _Z = 1.959964
 
@@ -90,7 +90,7 @@ def burst_risk(layout: Layout, failures: int, stream: Stream) -> BurstRisk:
 def _pairs_chance(layout: Layout, failures: int) -> float:
     """The sum, over all pairs of copysets in use, of the chance that both fail."""
     replicas, servers = layout.replicas, len(layout.servers)
-    # Pairs of sets that have (at least) these servers in common, summed over all groups of so many servers.
+    # By k: pairs of sets that share (at least) k given servers, summed over all groups of k servers.
     sharing = [math.comb(len(layout.codes), 2)]
     for members in range(1, replicas):
         sharing.append(
@@ -152,7 +152,7 @@ def _bursts(layout: Layout, failures: int, stream: Stream, sets: Ints) -> Ints:
 def _held(layout: Layout, bursts: Ints) -> Ints:
     """Number of copysets that each burst holds."""
     subsets = math.comb(bursts.shape[1], layout.replicas)
-    # Looking a subset up costs about as much as looking at sixteen sets in passing, which 64 bursts share.
+    # Looking up a subset costs about as much as scanning sixteen sets, and 64 bursts share one scan.
     if 64 * subsets * 16 < len(layout.codes):
         return np.array([_found(layout, burst) for burst in bursts])
     return np.concatenate([_passed(layout, bursts[first : first + 64]) for first in range(0, len(bursts), 64)])

@@ -35,7 +35,7 @@ _TRIAL_FILL = 0.9
 _SIGNIFICANT = 4.0
 #: Standard deviation of the maximum of 100 standard normal values; 0.35 for 1,000 (Tippett, Biometrika 1925).
 _SD_OF_MAXIMUM = 0.43
-#: Below this fill, figures that depend on the fill get a warning. Assumption: clusters in production are fuller.
+#: Below this fill, results that depend on the fill get a warning. Assumption: clusters in production are fuller.
 LOW_FILL = 0.25
 
 

@@ -14,7 +14,7 @@ from feitian_sim.pangu.placement.policy import Servers
 from feitian_sim.pangu.redundancy import Redundancy
 
 Ints = npt.NDArray[np.int64]
-#: Partners are marked in a square of flags up to so many servers; beyond, pairs are sorted.
+#: Up to this many servers, partners are marked in a boolean matrix; beyond, pairs are sorted.
 _SQUARE_SERVERS = 20_000
 
 
@@ -38,7 +38,7 @@ class Layout:
 
     @property
     def chunks(self) -> int:
-        """Chunks."""
+        """Number of chunks."""
         return len(self.rows if self.code is None else self.lengths)
 
     @property
@@ -50,7 +50,7 @@ class Layout:
 
     @cached_property
     def servers(self) -> Ints:
-        """Servers that are there and have disks, ascending."""
+        """Live servers that have disks, ascending."""
         return np.flatnonzero(self.view.alive & (self.view.capacity_bytes > 0))
 
     @cached_property

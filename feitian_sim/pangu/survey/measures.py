@@ -4,10 +4,10 @@
 
 *Failure domains*: what is lost when a rack or a power domain, or two of them, fail for good, and how many are spare.
 
-*Movement*: the share of the data that moves when racks or servers are added or removed, and the least possible. A
-policy that computes where data lies (CRUSH, rendezvous hashing) moves what its rule says; it is asked for the same
-chunks, with the same draws, before and after. A policy that remembers moves nothing when servers are added, unless a
-rebalancer does, and then the optimum at least. What lies on a server that is removed must move in any case.
+*Movement*: the share of the data that moves when racks or servers are added or removed, and the minimum possible. A
+policy that computes where data lies (CRUSH, rendezvous hashing) moves what its rule says; it places the same chunks, with
+the same draws, before and after. A policy whose placements are stored moves nothing when servers are added, unless a
+rebalancer does, and then at least the optimum. Data on a removed server must move in any case.
 
 *Costs*: what a usable terabyte costs in a year, from prices that the planner states.
 """
@@ -179,7 +179,7 @@ def price_usd(cluster: ClusterConfig) -> float:
 
 
 def usd_per_year(cluster: ClusterConfig) -> float:
-    """The whole cluster in a year: machines and disks over their life, and their power at half load, with cooling."""
+    """Annual cost of the cluster: machines and disks over their lifetime, and power at half load, with cooling."""
     costs = cluster.costs
     watts = sum(kind.count * half_load_watts(kind.machine) for kind in cluster.kinds)
     power = watts / 1000 * _HOURS_PER_YEAR * costs.power_usage_effectiveness * costs.kwh_usd

@@ -54,7 +54,7 @@ def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: S
 
 
 def _distinct_rows(layout: Layout, code: Redundancy) -> Ints:
-    """The stripes that can fail apart. Where any pieces serve, the order of their servers does not matter."""
+    """The stripes with distinct failure patterns. Under an MDS code the order of their servers does not matter."""
     fewest = code.fewest_fatal
     if code.fatal_sets(fewest) == math.comb(code.width, fewest):
         return layout.sets
@@ -100,7 +100,7 @@ def stripe_domain_risk(layout: Layout, code: Redundancy, domain: npt.NDArray[np.
         return DomainRisk(count, lost, float(layout.chunks > 0), float(layout.chunks))
     where = np.searchsorted(names, domain[layout.rows])
     ordered, most = np.sort(where, axis=1), -(-code.fewest_fatal // lost)
-    # Only stripes with so many pieces in one domain can be lost.
+    # Only stripes with at least this many pieces in one domain can be lost.
     where = where[(ordered[:, most - 1 :] == ordered[:, : code.width - most + 1]).any(axis=1)]
     # For the first piece of a stripe in each domain, the pieces in that domain; 0 for the other pieces.
     masks = np.stack([(where == where[:, [piece]]) @ (1 << np.arange(code.width)) for piece in range(code.width)], axis=1)

@@ -73,7 +73,7 @@ class Survey:
     moved_tb_usd: float
 
     def burst_of(self, failures: int) -> BurstRisk | None:
-        """The risk of a burst of so many servers; None if that size was not surveyed."""
+        """The risk of a burst of ``failures`` servers; None if that size was not surveyed."""
         return next((risk for risk in self.bursts if risk.failures == failures), None)
 
     def facts(self) -> list[LayoutSurveyed | BurstSurveyed]:
@@ -161,7 +161,7 @@ def _rack_risk(layout: Layout, lost: int) -> DomainRisk:
 def made_layout(
     sim: Simulation, view: ClusterView, policy: PlacementPolicy, config: PanguConfig
 ) -> tuple[Layout, Dataset]:
-    """The layout with which a run of this simulation would begin, without the run. Raises ScenarioError."""
+    """The initial layout of a run of this simulation, without running it. Raises ScenarioError."""
     dataset, rows = laid_out(sim, view, policy, config)
     if rows is None:
         rows = np.zeros((0, config.scheme.width), dtype=np.int32)
@@ -171,7 +171,7 @@ def made_layout(
 def _grown(
     layout: Layout, policy: PlacementPolicy, asked: SurveyConfig, cluster: ClusterConfig, config: PanguConfig
 ) -> Movement:
-    """The cluster with so many more racks, each filled as the first, or as the first with machines of the kind asked."""
+    """Data movement when racks are added, each like the first rack, or the first with the requested kind."""
     view, model = layout.view, layout.view.rack[layout.servers[0]]
     if asked.kind_added is not None:
         racks = enumerate(cluster.inventory.by_rack())
@@ -184,7 +184,7 @@ def _grown(
 
 
 def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Movement:
-    """The cluster without its first rack."""
+    """Data movement when the first rack is removed."""
     view = layout.view
     gone = np.flatnonzero(view.rack == view.rack[layout.servers[0]])
     smaller = view.copy()
@@ -193,7 +193,7 @@ def _shrunk(layout: Layout, policy: PlacementPolicy, config: PanguConfig) -> Mov
     try:
         moved = max(optimum, _recomputed(policy, view, smaller, config))
     except PlacementImpossible:
-        # Too few servers or racks are left to place a chunk anew: what is left stays where it is.
+        # Too few servers or racks are left to place a chunk again: the remaining replicas stay where they are.
         moved = optimum
     return Movement(-len(gone), moved, optimum)
 

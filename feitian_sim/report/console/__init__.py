@@ -1,10 +1,10 @@
-"""Console: the page on which a person watches a run and looks into it.
+"""Console: the interactive page for replaying and inspecting a run.
 
 ``feitian explore`` writes it as one file (:mod:`.page`). ``feitian dayu serve`` serves the same page at a gate of a
 rollout (:mod:`.server`, :mod:`.gate`).
 
 Python decides what is shown: the views of machines (:mod:`..machine_views`), the curves (:mod:`..curves`) and the facts
 (:mod:`.fact_tables`). Their columns are packed into one compressed block (:mod:`.packing`). The scripts in ``static/``
-only draw and search: each file is one part of the page, and ``main.js`` joins them. Plots are drawn by uPlot, which lies
-in ``static/uplot/`` with its licence, so that the page needs no network.
+only draw and search: each file is one part of the page, and ``main.js`` joins them. Plots are drawn by uPlot, which is
+vendored in ``static/uplot/`` with its licence, so that the page needs no network.
 """

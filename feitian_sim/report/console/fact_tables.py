@@ -17,7 +17,7 @@ from feitian_sim.report.console.packing import Packed, Packer
 from feitian_sim.report.machine_views import Ints
 from feitian_sim.report.stored_run import StoredRun, failed, is_routine
 
-#: Kinds that tell of trouble by themselves.
+#: Kinds of facts that always indicate trouble.
 _TROUBLE = re.compile(
     r"faults\.started|shennong\.alarm_fired|run\.stalled|pangu\.(wrong_bytes|corruption_found)|hardware\.out_of_memory"
     r"|.*_(lost|crashed|failed|dead|damaged|unavailable|expired|refused|down|away|absent|stopped|disabled|blocked)"
@@ -38,7 +38,7 @@ def rows_between(run: StoredRun, from_s: float, to_s: float) -> dict[str, Ints]:
 
 
 def thinned(run: StoredRun, rows: Mapping[str, Ints], most: int) -> dict[str, Ints]:
-    """At most ``most`` of the rows. Kinds get equal shares, and what a rare kind does not need goes to the others."""
+    """Downsample to at most ``most`` rows. Kinds get equal shares; a rare kind's unused share goes to the others."""
     kept = {}
     for place, kind in enumerate(sorted(rows, key=lambda kind: len(rows[kind]))):
         kept[kind] = _chosen(run.facts[kind], rows[kind], max(1, most // (len(rows) - place)))
@@ -66,7 +66,7 @@ def packed_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> di
     """These rows for the page: the time and the kind of each fact in order of time, and the table of each kind."""
     times_s = np.concatenate([np.zeros(0), *(run.facts[kind]["time_s"][chosen] for kind, chosen in rows.items())])
     kinds = np.repeat(np.arange(len(rows)), [len(chosen) for chosen in rows.values()])
-    # At one instant a fault comes first, and then what the hardware tells: causes stand before their effects.
+    # At equal times faults come first, then hardware facts, so that causes precede their effects.
     ranks = np.array([{"faults": 0, "hardware": 1}.get(kind.partition(".")[0], 2) for kind in rows], dtype=np.int64)
     order = np.lexsort((ranks[kinds], times_s))
     return {
@@ -103,6 +103,6 @@ def _is_trouble(kind: str, columns: Mapping[str, Column]) -> Column:
 
 def _field(name: str, values: Column, times_s: Column, packer: Packer) -> Packed:
     if name in _INSTANTS and values.dtype.kind == "f":
-        # How long before the fact: a smaller number than the instant.
+        # Stored as the time before the fact, which is a smaller number than the timestamp.
         return packer.seconds(times_s - values) | {"before": True}
     return packer.column(values)

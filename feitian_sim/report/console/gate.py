@@ -1,4 +1,4 @@
-"""Gate: what Dayu's page shows of a rollout beside its run: the steps, what the gate found, and the answers on offer."""
+"""Gate view: what Dayu's page shows of a rollout: the steps, the gate's findings and the available answers."""
 
 from __future__ import annotations
 
@@ -32,12 +32,12 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
     kept = steered.kept
     run = StoredRun(child(steered.folder, kept.results))
     last = kept.rollouts[-1] if kept.rollouts else RolloutHistory(versions={}, began_s=0, ended_s=None, outcome="")
-    # Packages only arrive: they restart nothing, and have a gate only if they fail.
+    # Package installs restart nothing, and have a gate only if they fail.
     begun = [batch for batch in last.batches if batch.verdict or not batch.role.endswith(PACKAGE)]
     to_come = [] if last.ended_s is not None else _to_come(plan, begun)
     found = document(run, more_views=[_step_view(run, last, begun, to_come)])
     if kept.gate is not None:
-        # They are about the whole run, which has not ended.
+        # Expectations cover the whole run, which has not ended.
         found["expectations"] = []
     rollout = {
         "title": f"Rollout: {last.what}" if kept.rollouts else "No rollout has begun before the end of the run",
@@ -52,7 +52,7 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
 
 
 def _to_come(plan: Sequence[Batch], begun: Sequence[BatchHistory]) -> list[Batch]:
-    """The batches of a plan that were not ordered yet. Those of a role are ordered in the order of the plan."""
+    """The batches of a plan that have not been issued yet. A role's batches are issued in plan order."""
     ordered = Counter(batch.role for batch in begun if not batch.is_back)
     found = []
     for batch in plan:
@@ -64,7 +64,7 @@ def _to_come(plan: Sequence[Batch], begun: Sequence[BatchHistory]) -> list[Batch
 
 def _step_view(run: StoredRun, rollout: RolloutHistory, begun: Sequence[BatchHistory], to_come: Sequence[Batch]) -> View:
     left = Counter(name for batch in begun if not batch.is_back for name in batch.machines)
-    # Of a group's servers the controller chooses the next, so the plan names all in each batch.
+    # The controller chooses which server of a group is next, so the plan lists all of them in each batch.
     had = {(batch.role, name) for batch in begun for name in batch.machines}
     left.update(name for _, name in {(batch.role, name) for batch in to_come for name in batch.machines} - had)
     rows = [(run.machines[name], 0.0, _WAITS) for name in left]

@@ -53,7 +53,7 @@ class Packer:
         return self.integers((bits + 0x80) >> 8) | {"float": True}
 
     def texts(self, values: Column) -> Packed:
-        """Values as texts: the list of the different ones, and the place of each value in it."""
+        """Dictionary-encoded strings: the list of distinct values, and the index of each value in it."""
         listed = values.tolist()
         places = {value: place for place, value in enumerate(dict.fromkeys(listed))}
         words = json.dumps([str(value) for value in places], separators=(",", ":")).encode()

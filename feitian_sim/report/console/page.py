@@ -24,17 +24,17 @@ from feitian_sim.report.machine_views import STATES, View, views_of
 from feitian_sim.report.run_data import Evidence
 from feitian_sim.report.stored_run import NotRecorded, StoredRun
 
-#: A page holds at most so many facts, and fewer if their block would be larger than this. It then opens in a few seconds.
+#: Maximum number of facts in a page, and maximum size of their block. Within both, it opens in a few seconds.
 FACTS_MOST = 1_500_000
 BLOCK_BYTES_MOST = 18_000_000
-#: From this share of repairs that no sample has seen, the page warns.
+#: The page warns if at least this share of repairs fell between two samples.
 _UNSEEN_RATIO = 0.1
 _SCRIPTS = ("words", "columns", "facts", "address", "racks", "timebar", "plots", "list", "story", "gate", "main")
 
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A page that was written, and what its reader must know about it."""
+    """A written page, with the notices for its reader."""
 
     path: Path
     notices: tuple[str, ...]
@@ -54,7 +54,7 @@ def write_page(run: StoredRun, output: Path | None = None, from_s: float = 0.0, 
 
 
 def html(found: dict[str, Any] | None) -> str:
-    """The page with its styles, its scripts and a document. Without a document, the page asks its server for one."""
+    """The page with its styles, scripts and document. Without a document, the page requests one from its server."""
     static = files(__package__) / "static"
 
     def joined(*names: str) -> str:
@@ -65,7 +65,7 @@ def html(found: dict[str, Any] | None) -> str:
         "style": joined("uplot/uPlot.min.css", "console.css"),
         "library": licence + joined("uplot/uPlot.iife.min.js"),
         "script": joined(*(f"{name}.js" for name in _SCRIPTS)),
-        # No text of a run can end the element in which it stands.
+        # Escape "<", so that no text of a run can close the enclosing element.
         "document": json.dumps(found, separators=(",", ":"), allow_nan=False).replace("<", "\\u003c"),
     }
     return joined("console.html").format_map(parts)
@@ -141,7 +141,7 @@ def _expectations(run: StoredRun) -> list[dict[str, Any]]:
 
 
 def _instant(time_s: float) -> float:
-    """A time as the packed columns have it."""
+    """Round a time to the resolution of the packed columns."""
     return round(time_s * TICKS_PER_S) / TICKS_PER_S
 
 

@@ -1,7 +1,8 @@
-"""Server of Dayu's page, by Flask: it shows a step-by-step rollout and takes the operator's answers.
+"""Flask server of Dayu's page: it shows a step-by-step rollout and takes the operator's answers.
 
-It listens on loopback only. The page itself holds nothing of the run. Every other request needs the token, as a header,
-which the pages of other sites cannot send. The rollout folder is the only state, so the command line may take turns.
+It listens on loopback only. The page itself holds no data of the run. Every other request needs the token, as a header,
+which the pages of other sites cannot send. The rollout folder is the only state, so the page and the command line can be
+used in turn.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ _HEADERS = {"Cache-Control": "no-store", "X-Frame-Options": "DENY", "X-Content-T
 
 
 def new_token() -> str:
-    """A token that nobody can guess."""
+    """A random, unguessable token."""
     return secrets.token_hex(12)
 
 
@@ -44,7 +45,7 @@ class _Operator:
     def __init__(self, source: Source, render: Render | None) -> None:
         self._source = source
         self._render = render
-        # The folder is found once: the page asks each second, and a scenario takes long to read.
+        # The folder is resolved once: the page polls each second, and a scenario is slow to read.
         self._folder = Source(kept_at(source).folder)
         self._answering = Lock()
         self._done_ratio: float | None = None
@@ -77,9 +78,9 @@ class _Operator:
 
 
 def application(source: Source, render: Render | None, token: str) -> Flask:
-    """The web application for a rollout that has begun."""
+    """The web application for a rollout that has started."""
     app = Flask(__name__, static_folder=None)
-    # Another name may be that of a site which has made its name point to this computer.
+    # Reject other host names, to prevent DNS rebinding.
     app.config.update(TRUSTED_HOSTS=[HOST, "localhost"], MAX_CONTENT_LENGTH=1024)
     operator, page = _Operator(source, render), html(None)
     app.add_url_rule("/", "page", lambda: page)
@@ -120,10 +121,10 @@ def listening(port: int) -> Iterator[socket.socket]:
 
 class _QuietHandler(WSGIRequestHandler):
     def log_request(self, *_: Any) -> None:
-        """Log nothing: the page asks each second."""
+        """Log nothing: the page polls each second."""
 
 
 def server_on(opened: socket.socket, app: Flask) -> BaseWSGIServer:
-    """A server of an application at a socket that listens."""
+    """A WSGI server for an application on a listening socket."""
     port = opened.getsockname()[1]
     return make_server(HOST, port, app, threaded=True, request_handler=_QuietHandler, fd=opened.fileno())

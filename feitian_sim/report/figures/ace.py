@@ -1,5 +1,4 @@
-"""Figure ``pages``: what users of web applications get, how long they wait, and the instances that serve them, over
-time."""
+"""Figure ``pages``: page rate, latency and serving instances of web applications, over time."""
 
 from __future__ import annotations
 
@@ -88,7 +87,7 @@ def _instances_panel(sheet: Sheet, evidence: Evidence) -> None:
 
 
 def _versions(runs: list[Tables]) -> dict[tuple[str, str], None]:
-    """The versions of all applications, in the order in which they came."""
+    """The versions of all applications, in order of first appearance."""
     found: dict[tuple[str, str], None] = {}
     for run in runs:
         names = (run.column(_SAMPLED, name).tolist() for name in ("application", "version"))

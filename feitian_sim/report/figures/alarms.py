@@ -18,7 +18,7 @@ from feitian_sim.shennong.truth import alarms_of, belonging, faults_of, noticing
 
 #: Height of a row, inches.
 _ROW_IN = 0.12
-#: A bar: its row, start and end, and whether it belongs to one of the other panel.
+#: A bar: its row, start and end, and whether it matches a bar of the other panel.
 _Bar = tuple[str, float, float, bool]
 
 
@@ -68,7 +68,7 @@ def _bars(
     factor = panel.x_scale.factor
     lines = [[(a / factor, row), (b / factor, row)] for a, b, row in zip(start_s, end_s, at, strict=True)]
     panel.axes.add_collection(LineCollection(lines, colors=colour, linewidths=width, capstyle="butt", zorder=3))
-    # What is too short for a bar is seen by its beginning.
+    # A tick marks the start, so that very short intervals are visible too.
     panel.axes.plot(start_s / factor, at, marker="|", markersize=4, markeredgewidth=0.8, color=colour, linestyle="none")
     panel.entries[label] = Line2D([], [], color=colour, linewidth=width, marker="|", markersize=4, markeredgewidth=0.8)
     panel.sheet.note(panel, label, Series(start_s, at, start_s, end_s))

@@ -1,4 +1,4 @@
-"""Figure ``attempts``: the attempts of a compromised machine, by the reason of their refusal."""
+"""Figure ``attempts``: the attempts of a compromised machine, by the reason for their rejection."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _THROUGH = "LET THROUGH"
 
 
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
-    """For each kind of attempt, the number of refusals for each reason."""
+    """For each kind of attempt, the number of rejections for each reason."""
     found: dict[str, dict[str, int]] = {}
     for run in evidence.runs:
         columns = run.columns(_ATTEMPT)

@@ -13,7 +13,7 @@ from feitian_sim.report.style import BLUE, VERMILLION, Look, paper_style
 
 #: Values that differ by more than this are shown on a logarithmic axis.
 _LOG_RANGE = 20.0
-#: The least width of a linear axis, as a share of its values.
+#: Minimum width of a linear axis, as a share of its values.
 _LEAST_SPAN = 0.1
 
 
@@ -59,7 +59,7 @@ def _distribution(panel: Panel, label: str, values: Floats, look: Look, lasted: 
 
 
 def shares(ended: Floats, lasted: Floats) -> tuple[Floats, Floats]:
-    """The share that ends within a time, by Kaplan and Meier if some had not ended after the time ``lasted``.
+    """The CDF of durations; the Kaplan-Meier estimate if some were still running after the times ``lasted``.
 
     The curve stays below 1 when the longest of all had not ended.
     """

@@ -18,7 +18,7 @@ from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _OPERATION = "nuwa.operation"
 _WRITES = ("create", "put", "delete", "multi")
-#: Names of the operations among those that were never answered.
+#: The operation names under which unanswered reads and writes are recorded.
 _ASKED = {"writes": _WRITES, "reads": ("get", "fresh")}
 _LOOKS = {"writes": Look(BLUE, SOLID), "reads": Look(VERMILLION, DASHED)}
 #: About as many windows as a figure's column can show.
@@ -46,7 +46,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 def _latencies(sheet: Sheet, evidence: Evidence, windows: Floats) -> None:
     shown = {name: _slowest(evidence, name, windows) for name in _LOOKS}
     shown = {name: series for name, series in shown.items() if np.isfinite(series.y).any()}
-    # Operations that began shortly before the end are no sign of a problem.
+    # Operations that started shortly before the end are no sign of a problem.
     still = {name: open_s for name in _LOOKS if (open_s := _open_s(evidence, name)) > windows[1]}
     if not shown and not still:
         return

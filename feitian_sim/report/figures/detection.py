@@ -29,7 +29,7 @@ _ALL = "all faults"
 
 @dataclass(frozen=True, slots=True)
 class Measured:
-    """A metric with its interval over runs; ``is_bound``: something could still have raised it when the runs ended."""
+    """A metric with its interval over runs; ``is_bound``: the value is only a lower bound (censored)."""
 
     value: float
     low: float
@@ -121,5 +121,5 @@ def _axes(panel: Panel, name: str, rows: list[str]) -> None:
     if panel.x_scale is _PERCENT:
         axes.set_xlim(0, 100)
     else:
-        # Where there is nothing, an axis that begins at 0 like the others.
+        # Without data, the axis still starts at 0 like the others.
         axes.set_xlim(0, 1.05 * axes.dataLim.x1 if axes.dataLim.x1 > 0 else 1)

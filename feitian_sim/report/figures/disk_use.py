@@ -19,7 +19,7 @@ from feitian_sim.report.style import BLACK, BLUE, GREEN, ORANGE, PURPLE, SKY, SO
 _PERCENT = Scale(0.01, "%")
 #: With more machines, smaller points are drawn, so that neighbours do not overlap.
 _POINTS = 150
-#: One for each kind of machine, before and after alike; where there is one kind, before and after have their own.
+#: One colour per kind of machine, for both before and after. With a single kind, before and after have their own colours.
 _OF_KINDS = (BLUE, GREEN, PURPLE, ORANGE, SKY, BLACK)
 
 
@@ -73,7 +73,7 @@ def _points(sheet: Sheet, names: list[str], shares: list[Floats], both: bool, ki
 
 
 def _shares(columns: Mapping[str, Column], names: list[str], time_s: float) -> Floats:
-    """Of each machine at a time; not a number where it had no working disk in service."""
+    """Disk use of each machine at a time, as a share; NaN where it had no working disk in service."""
     place = {name: index for index, name in enumerate(names)}
     used, capacity = np.zeros(len(names)), np.zeros(len(names))
     now = columns["time_s"] == time_s

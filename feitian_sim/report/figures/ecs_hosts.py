@@ -1,4 +1,4 @@
-"""Figure ``instances``: the hosts of ECS by their use, what is sold of them, and instances that users lack, over time."""
+"""Figure ``instances``: use of ECS hosts, capacity sold, and instances that are down or rejected, over time."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from feitian_sim.services.ecs.metrics import outages
 
 _SAMPLED = "ecs.sampled"
 _COUNT, _PERCENT = Scale(1.0, ""), Scale(0.01, "%")
-#: Lines of the first two panels: a column of the samples, that of which it is a share, and the look.
+#: Lines of the first two panels: a column of the samples, the column that it is divided by, and the style.
 _HOSTS = MappingProxyType(
     {"there": ("hosts", "", Look(TWIN_GREY, SOLID, 1.4)), "with instances": ("used_hosts", "", Look(BLUE, SOLID))}
 )
@@ -35,7 +35,7 @@ _SHARES = MappingProxyType(
 
 
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
-    """Hosts and instances, shares of processors and memory, and where there were any: outages and refused requests."""
+    """Hosts and instances, shares of vCPUs and memory, and outages and rejected requests if there were any."""
     if not any(run.count(_SAMPLED) for run in evidence.runs):
         return Omitted("there were no hosts of instances: there is no ecs.sampled")
     windows = window_edges(evidence)
@@ -81,7 +81,7 @@ def _each(evidence: Evidence, windows: Floats, count: Callable[[Tables, Floats],
 
 
 def _down(run: Tables, windows: Floats) -> Floats:
-    """The most instances that were down at one time in each window."""
+    """The peak number of instances that were down at the same time, in each window."""
     began_s, back_s = outages(run)
     back_s = back_s[np.isfinite(back_s)]
     steps = np.concatenate([np.ones(len(began_s)), -np.ones(len(back_s))])

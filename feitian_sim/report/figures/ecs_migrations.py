@@ -1,4 +1,4 @@
-"""Figure ``migrations``: what live migrations had left to copy over time, and how long they took and paused instances."""
+"""Figure ``migrations``: memory left to pre-copy over time, and duration and downtime of live migrations."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 
 
 def _rounds(sheet: Sheet, run: Tables, moved: dict[str, Column]) -> None:
-    """Memory that is left to copy at the beginning of each round, by the time since the migration began."""
+    """Memory left to copy at the start of each pre-copy round, by the time since the migration started."""
     took_s = moved["time_s"] - moved["start_s"]
     # From the shortest to the longest, evenly by rank.
     ranks = np.unique(np.linspace(0, len(took_s) - 1, min(_SHOWN, len(took_s))).round().astype(int))

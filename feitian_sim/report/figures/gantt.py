@@ -49,7 +49,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 
 
 def some_machines(attempts: dict[str, Column], most: int) -> tuple[dict[str, Column], int]:
-    """The attempts on every n-th machine, so that there are about ``most`` of them; and n, which is 1 for all."""
+    """The attempts on every n-th machine, about ``most`` in total; and n, which is 1 if all are kept."""
     step = max(1, -(-len(attempts["machine"]) // most))
     if step == 1:
         return attempts, 1
@@ -86,7 +86,7 @@ def lanes(machines: list[str], began_s: Floats, ended_s: Floats) -> tuple[Floats
 def _bars(sheet: Sheet, panel: Panel, attempts: dict[str, Column], rows: Floats, count: int) -> None:
     scale = panel.x_scale
     tasks = [str(task) for task in attempts["task"].tolist()]
-    # In the order in which they began.
+    # In order of their start.
     began_s = attempts["began_s"]
     names = list(dict.fromkeys(tasks[one] for one in np.argsort(began_s, kind="stable").tolist()))
     width = max(0.5, min(4.0, 0.55 * 72 * sheet.heights_in[0] / max(1, count)))

@@ -23,7 +23,7 @@ _READABLE = 5000
 
 @dataclass(frozen=True, slots=True)
 class ShownTask:
-    """One task of a job as it ran; ``end_s`` is NaN for one that had not ended."""
+    """One task of a job as it ran; ``end_s`` is NaN if the task had not ended."""
 
     name: str
     instances: int
@@ -49,7 +49,7 @@ def tasks_of(run: Tables, job: str) -> dict[str, ShownTask]:
     tasks: dict[str, ShownTask] = {}
     rows = (_texts(started, "task"), started["instances"].tolist(), _texts(started, "after"), started["time_s"].tolist())
     for name, instances, after, time_s in zip(*rows, strict=True):
-        # After a fail-over a task is started again: the first start counts.
+        # After a failover a task is started again: the first start counts.
         if name not in tasks:
             others = tuple(other for other in after.split(",") if other)
             tasks[name] = ShownTask(name, int(instances), others, float(time_s), float(ends.get(name, np.nan)))

@@ -43,7 +43,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     with paper_style():
         for name in names:
             open_s = longest_open_s(evidence.runs, "pangu.operation", name)
-            # Operations that began shortly before the end are no sign of a problem.
+            # Operations that started shortly before the end are no sign of a problem.
             panel = percentile_panel(sheet, evidence, name, shown[name], open_s if open_s > windows[1] else 0.0)
             if with_twin and evidence.twin is not None:
                 add_calm(panel, percentile_curves((evidence.twin,), took_by(name), windows))
@@ -52,7 +52,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 
 
 def add_calm(panel: Panel, curves: dict[int, Series]) -> None:
-    """Add the median of the run without faults, if it has enough operations."""
+    """Add the median of the fault-free baseline, if it has enough operations."""
     if 50 in curves:
         panel.line("p50, no fault", curves[50], twin(_PERCENTILES[50]), front=2)
 

@@ -37,7 +37,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
         axes.yaxis.set_major_locator(FixedLocator(range(len(links))))
         before = ["", *(link.layer for link in links)]
         axes.set_yticklabels(
-            # Of the fault its kind alone: there may be many targets.
+            # The fault is labelled by its kind only: it may have many targets.
             [
                 f"{link.layer if link.layer != before[row] else ''}  {link.what if row else link.what.split()[0]}"
                 for row, link in enumerate(links)

@@ -1,4 +1,4 @@
-"""Figure ``machine-use``: how much of its cores, memory, GPUs, disks and network card each kind of machine uses."""
+"""Figure ``machine-use``: utilisation of cores, memory, GPUs, disks and NIC, by kind of machine."""
 
 from __future__ import annotations
 
@@ -17,18 +17,18 @@ from feitian_sim.report.style import CYCLE, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _PERCENT = Scale(0.01, "%")
-#: Panels: the columns of the samples that are added up, and that of the machine of which they are a share.
+#: Panels: the sample columns that are summed, and the machine's capacity column that they are divided by.
 _PARTS: Mapping[str, tuple[tuple[str, ...], str, float]] = MappingProxyType(
     {
         "cores": (("cores",), "cores", 1.0),
         "memory": (("memory_bytes",), "memory_bytes", 1.0),
         "GPUs": (("gpus",), "gpus", 1.0),
         "disk space": (("disk_bytes",), "disk_bytes", 1.0),
-        # A card sends and receives at the same time.
+        # A NIC is full duplex.
         "network card": (("card_sent_bytes_per_s", "card_received_bytes_per_s"), "card_bytes_per_s", 2.0),
     }
 )
-#: Kinds that have a line; the rest, the rarest ones, is one line more.
+#: Maximum number of kinds with their own line; the remaining, rarest kinds share one more line.
 _KINDS_MOST = 6
 _OTHERS = "others"
 

@@ -17,7 +17,7 @@ from feitian_sim.report.style import BLUE, DASHED, SOLID, VERMILLION, Look, pape
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _OPERATION, _SPACE = "oss.operation", "oss.space"
-#: Objects above this size are shown by themselves, as in the metrics.
+#: Objects above this size are shown separately, as in the metrics.
 _LARGE_BYTES = 1 << 20
 #: The latencies that are shown: the operation, and whether of large objects.
 _SHOWN = {"get": ("get", False), "put": ("put", False), "large get": ("get", True), "large put": ("put", True)}

@@ -14,7 +14,7 @@ from feitian_sim.report.style import CYCLE, MARK_GREY, Look, paper_style
 from feitian_sim.report.timeline import draw_timeline, time_scale
 
 _QUOTA = "fuxi.quota"
-#: The most groups that are shown: those with the largest shares.
+#: Maximum number of groups shown: those with the largest shares.
 _SHOWN = 6
 
 

@@ -1,4 +1,4 @@
-"""Figure ``databases``: transactions of databases, what a commit takes, and how far replicas are behind, over time."""
+"""Figure ``databases``: transaction rate, commit latency and replication lag of databases, over time."""
 
 from __future__ import annotations
 

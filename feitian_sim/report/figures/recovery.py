@@ -12,7 +12,7 @@ from feitian_sim.report.timeline import draw_timeline
 
 
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
-    """Panels of redundancy, repair throughput and clients' throughput, as far as there is data."""
+    """Panels of redundancy, repair throughput and clients' throughput, for those that have data."""
     at_risk, cloned, load = bool(levels(evidence)), repaired(evidence), bool(moving(evidence))
     if not at_risk and not cloned:
         return Omitted("no chunk lacked a replica in any sample, and nothing was repaired")

@@ -1,4 +1,4 @@
-"""Figure ``redundancy``: the number of chunks that lack one, two or more replicas, over time."""
+"""Figure ``redundancy``: the number of chunks missing one, two or more replicas, over time."""
 
 from __future__ import annotations
 

@@ -74,7 +74,7 @@ def caption(evidence: Evidence) -> str:
 
 
 def _backlog(run: Tables, windows: Floats) -> Floats:
-    """Computed exactly from finished repairs, and from samples for repairs that did not finish."""
+    """The repair backlog: exact from finished repairs, and from samples for repairs that did not finish."""
     columns = run.columns("pangu.repair")
     chunks = run.column("pangu.repair", "chunks").astype(np.float64)
     highest = np.zeros(len(windows) - 1)

@@ -50,7 +50,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 
 
 def _mark_cut(panel: Panel, label: str, series: Series, look: Look) -> None:
-    """Draw a line that leaves the panel along its upper edge while it is beyond, and say how far it goes."""
+    """Draw the clipped part of a line along the panel's upper edge, and label it with its maximum."""
     axes, beyond = panel.axes, np.where(series.y > _MOST, 100 * _MOST, np.nan)
     times = series.x / panel.x_scale.factor
     axes.plot(times, beyond, color=look.colour, linestyle=look.dash, linewidth=2 * look.width, clip_on=False, zorder=4)

@@ -1,4 +1,4 @@
-"""Figure ``rollout``: the versions that the processes of each module run over time, and below them what users feel."""
+"""Figure ``rollout``: the versions that each module's processes run over time, and the impact on users."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def _of_loads(run: Tables) -> Mapping[str, Column]:
     return {name: column[columns["load"].astype(str) != ""] for name, column in columns.items()}
 
 
-#: The operations of users that ended, by what they are on.
+#: The finished operations of users, by the kind of resource that they access.
 _USERS: Mapping[str, Callable[[Tables], Mapping[str, Column]]] = MappingProxyType(
     {
         "files": _of_loads,
@@ -44,19 +44,19 @@ _USERS: Mapping[str, Callable[[Tables], Mapping[str, Column]]] = MappingProxyTyp
 _COLOURS = ("#C4C4C4", BLUE, ORANGE, GREEN, PURPLE, SKY, BLACK)
 #: Height of a module's row, inches, and how much of it is filled.
 _ROW_IN, _FILLED = 0.2, 0.8
-#: Windows for what users feel.
+#: Number of windows for the panels of user impact.
 _WINDOWS = 60
 _COUNT = Scale(1.0, "")
 #: What may be decided at a gate, each with its marker.
 _GATES = MappingProxyType(
     {"go": ("|", MARK_GREY), "pause": ("s", ORANGE), "stop": ("X", BLACK), "rollback": ("v", VERMILLION)}
 )
-#: The processes of a module by version: times, and how many there are from then on.
+#: The processes of a module by version: times, and the number of processes from each time on.
 _Running = Mapping[str, tuple[Floats, Floats]]
 
 
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
-    """The processes of each module by version, the largest latency of users, machines away, and failed operations."""
+    """Each module's processes by version, users' maximum latency, offline machines, and failed operations."""
     run, windows = evidence.runs[0], edges(evidence.duration_s, round_window_s(evidence.duration_s, _WINDOWS))
     if not run.count("dayu.rollout_begun"):
         return Omitted("no version was rolled out: there is no dayu.rollout_begun")
@@ -138,7 +138,7 @@ def _versions_panel(sheet: Sheet, evidence: Evidence, modules: Mapping[str, _Run
 
 
 def _away(run: Tables) -> Series:
-    """Machines that rollouts go on without."""
+    """The number of offline machines, which rollouts skip."""
     changes = [(row["time_s"], 1) for row in fact_rows(run, "dayu.node_away")]
     changes += [(row["time_s"], -1) for row in fact_rows(run, "dayu.node_back")]
     return Series(*_summed([(0.0, 0), *sorted(changes), (run.duration_s, 0)]))

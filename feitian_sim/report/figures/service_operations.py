@@ -20,7 +20,7 @@ from feitian_sim.report.style import CYCLE, Look
 from feitian_sim.report.timeline import time_scale
 
 _FAILED = Look(CYCLE[6].colour, width=0.9)
-#: Kinds of operations with a curve, and the least share of all that one must be.
+#: Maximum number of kinds of operations with a curve, and the minimum share of all operations that a kind needs.
 _MOST, _LEAST = 4, 0.01
 
 
@@ -45,7 +45,7 @@ def took_by(fact: str, op: str, chosen: Callable[[dict[str, Column]], Column] | 
 
 
 def rates_panel(sheet: Sheet, evidence: Evidence, fact: str, most: int = _MOST) -> None:
-    """Operations per second that succeeded, by kind for the ``most`` frequent ones, and that ended with an error."""
+    """Successful operations per second for the ``most`` most frequent kinds, and failed operations per second."""
     windows = window_edges(evidence)
     panel = sheet.panel("rate", time_scale(evidence), Scale(1.0, "1/s"), "operations")
 

@@ -39,7 +39,7 @@ def moving(evidence: Evidence) -> tuple[str, ...]:
 
 
 def throughput_panel(sheet: Sheet, evidence: Evidence, with_twin: bool) -> Panel:
-    """The panel of throughput by operation, with the run without faults behind it."""
+    """The panel of throughput by operation, with the fault-free baseline behind it."""
     windows = window_edges(evidence)
     shown = {name: throughput(evidence.runs, name, windows) for name in moving(evidence)}
     scale = rate(max(series.largest for series in shown.values()))

@@ -1,4 +1,4 @@
-"""Figure ``traffic``: traffic by class of link: network cards, racks, the core and the disks."""
+"""Figure ``traffic``: traffic by class of link: NICs, racks, the core and the disks."""
 
 from __future__ import annotations
 

@@ -53,7 +53,7 @@ class WorkersRegister(Promises):
         self._workers[fact.role] = fact
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Workers and leaders that disagree with what runs."""
+        """Workers whose registration at the leader does not match whether they are running."""
         core = self.core
         for role, workers in self._workers.items():
             if not core.can_lead(workers.leader_role):
@@ -157,7 +157,7 @@ class NamesLeadToServers(Promises):
 
 
 class NodesComeBack(Promises):
-    """DY6: the repair of offline nodes ends; DY1 judges the versions that they run."""
+    """DY6: the repair of offline nodes ends; DY1 checks the versions that they run."""
 
     id = "DY6"
     name = "dayu.offline-nodes-catch-up"
@@ -166,7 +166,7 @@ class NodesComeBack(Promises):
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
-        # By machine that is away: its installations since.
+        # By offline machine: the number of its installations since it went offline.
         self._away: dict[str, int] = {}
 
     @on("dayu.node_away")
@@ -183,7 +183,7 @@ class NodesComeBack(Promises):
         self._away.pop(fact.machine, None)
 
     def open(self, now_ns: int) -> Iterator[Open]:
-        """Machines of the core that count as away, unless their server of a group may not be stopped."""
+        """Machines of the core that count as offline, except those whose server is needed for a group's quorum."""
         core = self.core
         self.evaluated += 1
         nodes = core.running("dayu.node")

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from feitian_sim.runtime import status_facts
 
 _AUTHORITY = "zhongkui.authority"
-#: The deadline of the authority's news, and its first pause.
+#: The deadline of the authority's key and revocation updates, and its first retry backoff.
 _NEWS_NS = 3_000_000_000
 
 
@@ -136,13 +136,13 @@ class NewsArrive(Promises):
         for machine in self.core.running("zhongkui.agent") if self._made_ns and self.core.running(_AUTHORITY) else ():
             known = self._known.get(machine, 0)
             if known < len(self._made_ns):
-                # The authority doubles its pauses, so the next one is about as long as all before.
+                # The authority doubles its backoff, so the next pause is about as long as all earlier ones together.
                 grace_ns = max(0, self.core.healed_ns - self._made_ns[-1]) + _NEWS_NS
                 yield Open((machine, known), f"{machine} knows version {known} of {len(self._made_ns)}", grace_ns)
 
 
 class LeasesAreRenewed(Invariant):
-    """RN1: a lease that is not renewed may do no lasting harm, since what was lost is taken anew again and again."""
+    """RN1: a missed renewal may do no lasting harm, since whatever expired is reacquired again and again."""
 
     id = "RN1"
     name = "runtime.leases-renewed"
@@ -155,7 +155,7 @@ class LeasesAreRenewed(Invariant):
     def __init__(self, core: Core) -> None:
         super().__init__()
         self._core = core
-        # The last disturbance: a fault, an upgrade, a lack of leaders, or one outside of the core.
+        # Time of the last disturbance: a fault, an upgrade, a missing leader, or a leader outside the core.
         self._calm_ns = core.healed_ns
 
     @on("faults.started", "faults.ended", "dayu.process_stopped", "hardware.machine_switched_off")
@@ -194,5 +194,5 @@ class LeasesAreRenewed(Invariant):
             self.broken(now_ns, f"{what} expired, {(now_ns - self._calm_ns) / 1e9:.1f} s after the last disturbance")
 
     def settled(self, now_ns: int) -> bool:
-        """Always true: only the runs that go on to their end are judged."""
+        """Always true: only runs that continue to their end are evaluated."""
         return True

@@ -1,6 +1,6 @@
 """The package cache of a machine: each package is fetched once, unpacked, and shared by all processes that need it.
 
-A download belongs to the process that began it. If the process dies, its next incarnation requests the package again.
+A download belongs to the process that started it. If the process dies, its next incarnation requests the package again.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.runtime.packages.peer import Peer
 from feitian_sim.runtime.packages.settings import CacheSettings
 from feitian_sim.runtime.packages.source import PackageMissing, PackageSource, SourceUnavailable
 
-#: Why a package is not here: no disk of the machine has it, or the source has no such package. Empty when it is here.
+#: Why a package is unavailable: no disk of the machine has it, or the source has no such package. Empty on success.
 Why = Literal["", "no-disk", "no-package"]
 Then = Callable[[Why], object]
 
@@ -37,8 +37,7 @@ class PackageCache:
         self._context: DownloadContext | None = None
 
     def serve(self, endpoint: Endpoint, source: PackageSource | None) -> None:
-        """Serve a new incarnation of its process. Unfinished downloads of the one before are forgotten; what is on the
-        disk stays.
+        """Serve a new incarnation of its process. Unfinished downloads are forgotten; data on the disk stays.
 
         ``source``: None where no packages are needed.
         """
@@ -66,7 +65,7 @@ class PackageCache:
         return self._store.has(name)
 
     def fetch(self, name: str, then: Then) -> None:
-        """Call ``then(why)`` when the package is here or cannot come.
+        """Call ``then(why)`` when the package is ready or its download has failed.
 
         Without a name or without a source no package is needed.
         """

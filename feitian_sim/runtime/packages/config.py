@@ -1,4 +1,4 @@
-"""The parts of a scenario about packages: how they spread and how they are unpacked."""
+"""The parts of a scenario about packages: how they are distributed and unpacked."""
 
 from __future__ import annotations
 
@@ -70,9 +70,9 @@ class SpreadConfig(StrictModel):
 
 
 class OneSourceSpreadConfig(SpreadConfig):
-    """The distribution of a package that one machine has at first.
+    """The distribution of a package that only one machine has at first.
 
-    Pieces go one after the other. Several at a time would share the cards, arrive later, and be handed on later.
+    Pieces are sent one at a time. Parallel pieces would share the NICs, arrive later, and be forwarded later.
     """
 
     piece: Size = Field(

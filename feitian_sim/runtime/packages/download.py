@@ -1,5 +1,4 @@
-"""The download of one package to one machine's disk: piece by piece from the sources that its tracker names, or all of
-it from the source."""
+"""The download of one package to a machine's disk: piecewise from peers, or entirely from the source."""
 
 from __future__ import annotations
 
@@ -21,15 +20,15 @@ from feitian_sim.runtime.packages.source import PackageMissing, PackageSource, S
 if TYPE_CHECKING:
     from simpy import Event
 
-#: Trackers that are asked before the missing pieces are fetched from the source.
+#: Number of trackers that are tried before the missing pieces are fetched from the source.
 _TRACKERS = 2
 
 
 class DownloadSlots:
-    """The download slots of a machine, for one incarnation of its process: they limit how many pieces come at a time.
+    """The download slots of a machine, for one incarnation of its process: they limit concurrent piece downloads.
 
-    If a machine fetched all packages at once, none would be complete for long, since they share its network card and
-    disk. So the package that was requested first comes first. If no piece of it can be had, others may pass.
+    If a machine fetched all packages at once, none would be complete for long, since they share its NIC and disk. So the
+    package that was requested first has priority. If none of its pieces is available, others may pass.
     """
 
     def __init__(self, sim: Simulation, at_once: int) -> None:
@@ -71,8 +70,7 @@ class DownloadContext:
 
 
 class Download:
-    """Fetches the missing pieces of a package. ``done(ok)``: called when the machine has all of them, or cannot have
-    them."""
+    """Fetches the missing pieces of a package. ``done(ok)`` is called when the download completes or fails."""
 
     def __init__(
         self,
@@ -150,7 +148,7 @@ class Download:
             else:
                 return place
         missing = self._all & ~(self._has | self._coming)
-        # Each machine begins with another piece, so that all servers of a package serve at once.
+        # Each machine starts with a different piece, so that all servers of a package serve at once.
         turn = endpoint.machine.index % self._count
         return PieceAt(_lowest(missing >> turn << turn or missing))
 
@@ -188,8 +186,7 @@ class Download:
             self._end(True)
 
     def _end(self, ok: bool) -> None:
-        """The package is complete, or cannot be. After success the loops continue until the tracker knows of the last
-        piece."""
+        """End the download. After success the loops continue until the tracker knows of the last piece."""
         if not self._is_over:
             self._is_over = not ok
             self._done(ok)

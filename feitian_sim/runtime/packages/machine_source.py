@@ -1,6 +1,7 @@
 """One machine as the source of packages: it sends parts of them from its disk, as long as it has them.
 
-A platform that is not there yet has no file system. Its packages lie on one machine, from which all others come.
+A platform that is not deployed yet has no file system. Its packages are stored on one machine, from which all others are
+bootstrapped.
 """
 
 from __future__ import annotations

@@ -7,12 +7,11 @@ from feitian_sim.kernel import record
 
 @record
 class SeekPiece:
-    """A machine to a package's tracker: which piece shall I fetch next, and from where? The answer, ``PieceAt``, may
-    come late.
+    """Machine to tracker: which piece to fetch next, and from where. The answer, ``PieceAt``, may come late.
 
-    ``have``: the pieces that it has, as a set of bits; ``ended``: the piece that it was last told to fetch, -1 if none;
-    ``failed``: the source that did not deliver it. A new ``incarnation`` of its process ends the downloads of the one
-    before.
+    ``have``: the pieces that it has, as a set of bits; ``ended``: the piece that it was last assigned, -1 if none;
+    ``failed``: the source that did not deliver it. A new ``incarnation`` of its process ends the downloads of the
+    previous one.
     """
 
     package: str

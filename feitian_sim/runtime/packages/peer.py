@@ -53,7 +53,7 @@ class Peer:
         self._calls[ticket] = call
         self._answer(tracker.seek(ticket, ask, now_ns))
         if ticket in self._calls:
-            # The caller must get an answer before its timeout, or it would take the tracker for dead.
+            # The caller must get an answer before its timeout, or it would consider the tracker dead.
             left_ns = max(0, call.deadline_ns - now_ns - self._settings.margin_ns)
             self._endpoint.owner.call_later(left_ns, self._hurry, ticket, tracker)
 

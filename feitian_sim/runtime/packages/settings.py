@@ -22,7 +22,7 @@ class PackageFacts:
     stored: type[Any]
     #: A package has been unpacked: machine, disk, package, pieces.
     unpacked: type[Any]
-    #: A machine begins to send a piece to another: machine, package, piece.
+    #: A machine starts to send a piece to another: machine, package, piece.
     handed_on: type[Any]
 
 
@@ -41,13 +41,13 @@ class CacheSettings:
     facts: PackageFacts
     #: Deadline of a call.
     call_ns: int
-    #: Time before something that failed is tried again.
+    #: Delay before a retry.
     retry_ns: int
-    #: A tracker takes a download without a message for so long for given up.
+    #: Timeout after which a tracker considers a download without messages abandoned.
     patience_ns: int
-    #: A package that the source does not have for so long is missing.
+    #: A package counts as missing if the source still does not have it after this time.
     missing_ns: int
-    #: A tracker answers a waiting call so long before its deadline.
+    #: A tracker answers a waiting call this long before its deadline.
     margin_ns: int
     #: Pieces of a package that the machines of a rack fetch from other racks at a time; None: any number
     #: (:func:`imports_at_full_speed`).

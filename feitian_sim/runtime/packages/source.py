@@ -1,4 +1,4 @@
-"""The source of packages: where a machine gets what no other machine can send it."""
+"""The source of packages: the origin of the pieces that no peer can send."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ class PackageMissing(SimulatedError):
 
 
 class SourceUnavailable(SimulatedError):
-    """The source cannot give this now; it may later."""
+    """The source is temporarily unavailable; a retry may succeed."""
 
 
 class PackageSource(Protocol):

@@ -1,17 +1,17 @@
 """The tracker of a package: which machine has which piece, and which machine fetches it from which. Pure.
 
-While few machines fetch from the source, a machine is told to fetch a piece from there that no machine has. Otherwise it
+While few machines fetch from the source, a machine is assigned a piece from there that no machine has. Otherwise it
 fetches the rarest available piece, from a machine in its own rack if possible. If there is no piece for it, its request
-waits. The tracker keeps its state in memory only: each request says which pieces the machine has, so another tracker
-can take over.
+waits. The tracker keeps its state in memory only: each request says which pieces the machine has, so another tracker can
+take over.
 
-Speed. N machines with equal cards cannot have a file of M pieces before (1 + floor(log2 N) / M) times what one machine
+Speed. N machines with equal NICs cannot have a file of M pieces before (1 + floor(log2 N) / M) times what one machine
 needs to send the file (Mundinger, Weber and Weiss, Journal of Scheduling, 2008). With one seed, upload and download at a
 time (:class:`~.config.OneSourceSpreadConfig`) this tracker is about 10 % above that.
 
-Two things limit it. Where the uplinks of racks are narrow, ``imports`` bounds what comes to a rack at a time. And a
-tracker hears of each piece of each machine, for which Kuafu takes 20 us: a piece must last longer than that for all
-machines together, 20 ms for 1,000.
+Two things limit it. Where the uplinks of racks are narrow, ``imports`` bounds the concurrent downloads into a rack. And a
+tracker receives a message for each piece of each machine, for which Kuafu takes 20 us: a piece must last longer than that
+for all machines together, 20 ms for 1,000.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ NOTHING = PieceAt(-1)
 
 @dataclass(slots=True)
 class _Member:
-    """One machine that has asked."""
+    """One machine that has sent a request."""
 
     name: str
     rack: str
@@ -37,17 +37,17 @@ class _Member:
     #: The pieces that it neither has nor is fetching, as bits.
     missing: int
     have: int = 0
-    #: Pieces on their way to it: the source, and since when.
+    #: Pieces in flight to it, each with its source and start time.
     coming: dict[int, tuple[str, int]] = field(default_factory=dict)
     #: The pieces that it is fetching, as bits.
     fetching: int = 0
     uploads: int = 0
-    #: Its requests that wait.
+    #: Number of its waiting requests.
     waits: int = 0
 
 
 class Tracker:
-    """The tracker of one package. Downloads without a message for ``patience_ns`` count as given up.
+    """The tracker of one package. Downloads without a message for ``patience_ns`` time out.
 
     ``imports``: how many pieces the machines of a rack fetch from other racks at a time; None: any number.
     """
@@ -70,8 +70,8 @@ class Tracker:
         self._imports: dict[str, int] = {}
         self._seeding = 0
         self._waiting: dict[int, _Member] = {}
-        # As bits: the pieces that waiting machines miss, and maybe more; all pieces while one of them misses none. While
-        # none of these is available, the waiting requests are not looked at.
+        # As bits: a superset of the pieces that waiting machines are missing; all pieces while one of them is missing
+        # none. While none of these is available, the waiting requests are skipped.
         self._wanted = 0
         # All downloads, in order of time.
         self._under_way: dict[tuple[str, int], int] = {}
@@ -134,7 +134,7 @@ class Tracker:
             self._list(member, fresh)
 
     def _note_missing(self, member: _Member) -> None:
-        """The pieces that a machine has or is fetching have changed, or it begins to wait."""
+        """Update a machine's missing pieces, after its pieces or downloads have changed or it has started to wait."""
         member.missing = self._all & ~(member.have | member.fetching)
         if member.waits:
             self._wanted |= member.missing or self._all
@@ -218,7 +218,7 @@ class Tracker:
         return answers
 
     def _serve(self, member: _Member, now_ns: int) -> PieceAt | None:
-        """The answer to a machine's request, whose download begins with it; None if the request has to wait."""
+        """Answer a machine's request and record the start of its download; None if the request has to wait."""
         missing = member.missing
         if not missing:
             return NOTHING if self._available or self._may_seed else None
@@ -239,9 +239,9 @@ class Tracker:
         return self._seeding < self._config.seeds
 
     def _choose(self, member: _Member, missing: int) -> PieceAt:
-        """The piece that a machine fetches next, and its source: there is one."""
+        """The piece that a machine fetches next, and its source. The caller guarantees that one exists."""
         givable = missing & self._givable(member)
-        # Machines that ask at the same time begin with different pieces.
+        # Machines that request at the same time start with different pieces.
         turn = len(self._under_way) % self._pieces
         if self._may_seed:
             piece = self._rarest(missing, turn)

@@ -1,4 +1,4 @@
-"""The transfer of a part of a package to the machine that has asked for it."""
+"""The transfer of a part of a package to the machine that has requested it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Checks of the rules in the section ``shennong``: what they watch is reported, and they do not silence each other."""
+"""Checks of the rules in the section ``shennong``: their metrics are reported, and inhibitions form no cycle."""
 
 from __future__ import annotations
 
@@ -21,9 +21,9 @@ from feitian_sim.shennong.rules.threshold import ThresholdRule
 from feitian_sim.shennong.truth import BAD_RELEASE
 
 _RULES: KeyPath = ("shennong", "rules")
-#: Figures that are never above 1.
+#: Metrics that are never above 1.
 _SHARES = tuple(name for name in FIGURES if name.endswith("_ratio") and name != "machine.slowdown_ratio")
-#: The keys of rules that name a figure.
+#: The keys of rules that name a metric.
 _FIGURES = ("figure", "over", "load")
 
 
@@ -33,7 +33,7 @@ def _rules(draft: Draft) -> Sequence[RuleOptions]:
 
 
 def rules_have_figures(draft: Draft) -> Iterator[Problem]:
-    """Every figure that a rule watches is reported, and figures that it compares have the same subjects."""
+    """Every metric that a rule watches is reported, and metrics that it compares have the same subjects."""
     parts = draft.scenario.configured()
     for place, rule in enumerate(_rules(draft)):
         named = [(key, getattr(rule, key)) for key in _FIGURES if hasattr(rule, key)]
@@ -51,14 +51,13 @@ def rules_have_figures(draft: Draft) -> Iterator[Problem]:
 
 
 def _is_given(figure: str, parts: Container[str]) -> bool:
-    """Whether servers of one of these subsystems give the number. What those of others than the platform's give is not
-    known."""
+    """Whether one of these subsystems exports the gauge. Any name is accepted for a user's own subsystem."""
     of, _, name = figure.partition(".")
     return of in parts and bool(name) and (figure in GAUGES or of not in [one.name for one in SUBSYSTEMS])
 
 
 def rules_have_samples(draft: Draft) -> Iterator[Problem]:
-    """No figure is sent, and no rule judged, more often than samples are taken."""
+    """No metric is sent, and no rule evaluated, more often than samples are taken."""
     config = draft.scenario.shennong
     if config is None or not draft.sound(("shennong",)):
         return
@@ -77,7 +76,7 @@ def rules_have_samples(draft: Draft) -> Iterator[Problem]:
 
 
 def rules_silence_others(draft: Draft) -> Iterator[Problem]:
-    """Names are unique, silenced rules exist, and no rule silences itself by way of others."""
+    """Names are unique, inhibited rules exist, and no rule inhibits itself through others."""
     rules = _rules(draft)
     names = [rule.name for rule in rules]
     for place, rule in enumerate(rules):
@@ -91,7 +90,7 @@ def rules_silence_others(draft: Draft) -> Iterator[Problem]:
     try:
         TopologicalSorter(silencers(rules)).prepare()
     except CycleError as error:
-        # Each silences the next.
+        # Each rule inhibits the next.
         circle = error.args[1]
         message = f"rules silence each other in a circle, {' -> '.join(circle)}: take one of them out of silences"
         yield draft.problem((*_RULES, names.index(circle[0]), "silences"), message)
@@ -117,7 +116,7 @@ def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
 
 
 def rules_mean_faults(draft: Draft) -> Iterator[Problem]:
-    """Faults that a rule is meant to notice: kinds that there are, or a release with a mistake."""
+    """The faults that a rule is meant to detect are existing kinds, or a bad release."""
     kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
     for place, rule in enumerate(_rules(draft)):
         for number, kind in enumerate(rule.means):
@@ -136,7 +135,7 @@ def rule_set_has_rules(draft: Draft) -> Iterator[Problem]:
 
 
 def rules_can_fire(draft: Draft) -> Iterator[Problem]:
-    """The limit of a share is a share."""
+    """The threshold of a ratio is at most 1."""
     for place, rule in enumerate(_rules(draft)):
         key = "above" if rule.above is not None else "below"
         limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.figure in _SHARES else 0

@@ -50,7 +50,7 @@ def chunk_count(config: PanguConfig) -> int:
 
 
 def batched_bytes(scenario: Scenario, tables: int = 1) -> int:
-    """The memory of the batched model with so many group tables (:mod:`feitian_sim.pangu.batched.group_table`)."""
+    """The memory of the batched model with ``tables`` group tables (:mod:`feitian_sim.pangu.batched.group_table`)."""
     assert scenario.pangu is not None, "only Pangu has a batched model"
     chunks, scheme, disks = chunk_count(scenario.pangu), scenario.pangu.scheme, scenario.cluster.disk_count
     groups = scheme.groups_for(chunks)

@@ -52,7 +52,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
         if check.liveness.after >= scenario.duration and any(one not in safety for one in named):
             text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"
             yield draft.problem(("check", "liveness", "after"), text)
-    # The smallest group survives least, so what is right for it is right for all.
+    # The smallest group tolerates the fewest failures, so a budget that suits it suits all.
     for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):
         if text := _no_majority(check.budget, role, members):
             key = "servers_down" if check.budget.down_of(members) > (members - 1) // 2 else "disks_lost"

@@ -13,7 +13,7 @@ from feitian_sim.scenario.roles import NUWA_ROLE, roles
 
 
 def members_can_change(draft: Draft) -> Iterator[Problem]:
-    """A server that leaves is a member and not the last one. A newcomer has a machine with a disk to itself."""
+    """A leaving server is a member and not the last one. A newcomer has its own machine with a disk."""
     scenario = draft.scenario
     if not draft.sound(("cluster",), ("cluster", "machine"), ("nuwa",), ("dayu",), ("operations",), ("duration",)):
         return

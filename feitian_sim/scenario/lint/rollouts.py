@@ -1,4 +1,4 @@
-"""Checks of the section ``dayu``: its releases are of modules that exist, and its orders can be carried out."""
+"""Checks of the section ``dayu``: its releases are of modules that exist, and its commands can be executed."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from feitian_sim.shennong.places import selects
 from feitian_sim.shennong.rules.rule import RuleOptions
 
 _CRASHES = ("process.restarts_count", "process.up", "process.responding")
-#: For each key of a release that states a defect, the figures of its process or machine that show it.
+#: For each key of a release that states a defect, the metrics of its process or machine that show it.
 _SYMPTOMS = {
     "errors": ("process.failed_answers_ratio",),
     "understands": ("process.failed_answers_ratio",),
@@ -59,7 +59,7 @@ def releases_are_possible(draft: Draft) -> Iterator[Problem]:
 
 
 def care_names_roles(draft: Draft) -> Iterator[Problem]:
-    """``at_once`` has roles that Dayu installs."""
+    """``at_once`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
     if config is None or not config.care.at_once or not _is_sound(draft):
         return
@@ -70,14 +70,14 @@ def care_names_roles(draft: Draft) -> Iterator[Problem]:
 
 
 def rollouts_are_possible(draft: Draft) -> Iterator[Problem]:
-    """No order is one that Dayu would refuse."""
+    """Dayu would reject none of the commands."""
     plans = _plans(draft)
     for order, refused in plans.refused if plans is not None else ():
         yield draft.problem(_place(draft, order, refused), str(refused))
 
 
 def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
-    """Warning: an upgrade is ordered while the one before probably still runs, or after the end."""
+    """Warning: an upgrade is requested while the previous one probably still runs, or too late to finish."""
     plans = _plans(draft)
     if plans is None:
         return
@@ -164,7 +164,7 @@ def _is_sound(draft: Draft) -> bool:
 
 
 def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
-    """The key that a refusal is about; the order itself where the scenario does not have that key."""
+    """The key that a rejection is about; the command itself if the scenario does not have that key."""
     config, ordered = draft.scenario.dayu, ("dayu", "orders", order)
     assert config is not None, "there are orders"
     where, *rest = refused.key

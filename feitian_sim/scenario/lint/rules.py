@@ -1,4 +1,4 @@
-"""Checks between the sections of a scenario; each is a small function over a draft.
+"""Checks between the sections of a scenario; each is a small function over a partial scenario.
 
 A check yields problems, and reads only sections without errors. A warning is about something that is possible but
 probably not meant.
@@ -115,7 +115,7 @@ def cluster_is_not_absurd(draft: Draft) -> Iterator[Problem]:
     """The numbers of machines, disks, cores, chunks, samples and clients fit into memory."""
     told: set[str | int] = set()
     for path, found, most in _amounts(draft):
-        # Machines and disks are too many because racks are.
+        # Report one problem per section: too many racks also mean too many machines and disks.
         if found > most and path[0] not in told:
             told.add(path[0])
             what = "chunks (bytes over pangu.chunk_size) are" if path[0] == "pangu" else "of them is"
@@ -144,7 +144,7 @@ def _is_absurd(draft: Draft) -> bool:
 
 
 def replicas_fit(draft: Draft) -> Iterator[Problem]:
-    """There are machines with disks, and where the placement wants them racks of these, for all replicas of a chunk."""
+    """There are enough machines with disks for all replicas of a chunk, and enough racks if placement needs them."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     if pangu is None or not draft.sound(("pangu", "replicas"), ("cluster",)):
         return
@@ -173,7 +173,7 @@ def replicas_fit(draft: Draft) -> Iterator[Problem]:
 
 
 def added_kind_exists(draft: Draft) -> Iterator[Problem]:
-    """The kind of machine of which ``pangu.survey`` adds racks is there, and has disks."""
+    """The kind of machine of which ``pangu.survey`` adds racks exists, and has disks."""
     pangu, cluster = draft.scenario.pangu, draft.scenario.cluster
     asked = pangu.survey.kind_added if pangu is not None and pangu.survey is not None else None
     if asked is None or not draft.sound(("pangu", "survey"), ("cluster",)):
@@ -244,7 +244,7 @@ def loads_make_sense(draft: Draft) -> Iterator[Problem]:
 
 
 def fault_names_are_unique(draft: Draft) -> Iterator[Problem]:
-    """Names of faults are identities in facts and draws."""
+    """Names of faults are unique, since they identify faults in facts and random draws."""
     seen: dict[str, KeyPath] = {}
     for path, fault in draft.items("faults"):
         if fault.name is not None and fault.name in seen:
@@ -287,7 +287,7 @@ def operations_make_sense(draft: Draft) -> Iterator[Problem]:
 
 
 def _widest_group(pangu: PanguConfig) -> tuple[int, str]:
-    """The most servers that a chunk or a stripe lies on, and the word for what each of them holds."""
+    """The maximum number of servers that hold a chunk or a stripe, and the word for what each of them holds."""
     code = pangu.code
     return (code.width, "pieces") if code is not None and code.width > pangu.replicas else (pangu.replicas, "replicas")
 
@@ -366,7 +366,7 @@ def _kind_problem(draft: Draft, metric: str) -> str:
         section, key, names = "dayu", "the scenario", [*scenario.configured(), "kuafu"]
     else:
         found = [str(getattr(fault, "kind", type(fault).__name__)) for fault in scenario.faults]
-        # No false alarm of a rule can be expected also where its kind of fault does not happen.
+        # A scenario may expect no false alarms of a rule even if the rule's kind of fault does not occur.
         watch = scenario.configured().get("shennong") if draft.sound(("shennong",)) else None
         found += [kind for rule in watch.rules for kind in rule.means] if watch is not None else []
         section, key, names = "faults", "faults", list(dict.fromkeys(found))
@@ -414,7 +414,7 @@ def faults_start_in_time(draft: Draft) -> Iterator[Problem]:
 
 
 def classes_have_an_effect(draft: Draft) -> Iterator[Problem]:
-    """Classes of traffic are simulated only where disks and cards are shared by them."""
+    """Traffic classes are simulated only where disks and NICs are shared by class."""
     for path, load in draft.items("load"):
         if getattr(load, "traffic_class", "normal") != "normal" and draft.scenario.cluster.sharing is None:
             message = "a class has no effect when cluster.sharing is null: leave `sharing` out"
@@ -422,7 +422,7 @@ def classes_have_an_effect(draft: Draft) -> Iterator[Problem]:
 
 
 def recorded_files_fit_a_chunk(draft: Draft) -> Iterator[Problem]:
-    """A recorded read is one moment, and only a read of one chunk is."""
+    """A recorded read must be atomic, which holds only for a read of one chunk."""
     pangu = draft.scenario.pangu
     if pangu is None or not draft.sound(("pangu",)):
         return
@@ -444,7 +444,7 @@ def blocks_divide_chunks(draft: Draft) -> Iterator[Problem]:
 
 
 def loads_start_in_time(draft: Draft) -> Iterator[Problem]:
-    """Warning: a load that begins after the end asks for nothing."""
+    """Warning: a load that starts after the end sends no requests."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         if draft.sound(("duration",)) and load.start >= duration:
@@ -453,7 +453,7 @@ def loads_start_in_time(draft: Draft) -> Iterator[Problem]:
 
 
 def ramps_end_in_time(draft: Draft) -> Iterator[Problem]:
-    """Warning: clients that would begin after the end of the load never do."""
+    """Warning: clients that would start after the end of the load never do."""
     duration = draft.scenario.duration
     for path, load in draft.items("load"):
         ramp = getattr(load, "ramp", 0)
@@ -486,7 +486,7 @@ def racks_are_to_spare(draft: Draft) -> Iterator[Problem]:
 
 
 def files_are_there(draft: Draft) -> Iterator[Problem]:
-    """Warning: a trace that is missing here (it may be there where the scenario is run)."""
+    """Warning: a trace is missing here (it may exist where the scenario is run)."""
     base_dir, data_dirs = draft.base_dir, draft.data_dirs
     for path, load in draft.items("load"):
         for message in missing_files(load, base_dir, data_dirs):

@@ -1,4 +1,4 @@
-"""Checks of loads, jobs and services that would be refused, wait for ever, or never do anything."""
+"""Checks of loads, jobs and services that would be rejected, wait for ever, or never do anything."""
 
 from __future__ import annotations
 
@@ -76,7 +76,7 @@ def _masters_that_block(offered: Sequence[tuple[Vector, int]], master: Vector, w
 
 
 def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
-    """The number of masters that leave no room for a worker on a machine; 0 if it cannot hold so many."""
+    """The number of masters that leave no room for a worker on a machine; 0 if that many do not fit."""
     free, count = there, 0
     while fits(master, free):
         free = tuple(left - needed for left, needed in zip(free, master, strict=True))
@@ -89,7 +89,7 @@ def _masters_on_one(there: Vector, master: Vector, worker: Vector) -> int:
 def groups_admit(draft: Draft) -> Iterator[Problem]:
     """A quota group admits each application.
 
-    An application that is refused never fails. So an expectation that none fails would hold without it.
+    A rejected application never fails, so an expectation that none fails would hold vacuously.
     """
     fuxi = draft.scenario.fuxi
     if fuxi is None or not _is_sound(draft):
@@ -109,7 +109,7 @@ def groups_admit(draft: Draft) -> Iterator[Problem]:
 
 
 def groups_have_room(draft: Draft) -> Iterator[Problem]:
-    """Warning: a quota group may never have as much as a worker needs."""
+    """Warning: the maximum of a quota group is less than a worker needs."""
     fuxi, cluster = _fuxi(draft), draft.scenario.cluster
     if fuxi is None or not fuxi.schedule.groups or not _is_sound(draft):
         return
@@ -192,7 +192,7 @@ def services_fit(draft: Draft) -> Iterator[Problem]:
                 continue
             vector = dimensions.vector(amounts)
             if not any(fits(vector, there) for there, _ in offered):
-                # That is refused.
+                # Such a role is rejected.
                 continue
             wanted = [sum_ + needed * role.instances for sum_, needed in zip(wanted, vector, strict=True)]
             room = sum(
@@ -219,7 +219,7 @@ def requests_begin_in_time(draft: Draft) -> Iterator[Problem]:
 
 
 def readers_have_files(draft: Draft) -> Iterator[Problem]:
-    """Warning: a load reads the files of another one, and ends before that one begins to write."""
+    """Warning: a load reads the files of another load, and ends before that load starts to write."""
     duration, loads = draft.scenario.duration, draft.items("load")
     if not draft.sound(("duration",), ("load",)):
         return

@@ -21,7 +21,7 @@ from feitian_sim.scenario.source.schema_walk import annotation_of, branches
 MIN_PERIOD_NS = MICROSECOND
 #: Positive durations that are amounts; no timer is derived from them.
 AMOUNTS = ("least_deviation", "shortest", "delay", "offset", "by")
-#: Keys within which a call must be answered; so must it within every ``*_deadline``.
+#: Timeout keys: a call must be answered within them, as within every ``*_deadline``.
 _TIMEOUTS = ("deadline", "timeout", "election_timeout", "call", "session", "lease", "patience")
 
 
@@ -37,7 +37,7 @@ def is_positive_duration(field: FieldInfo) -> bool:
 
 
 def times_are_long_enough(draft: Draft) -> Iterator[Problem]:
-    """No period is so short that simulated time could stand still, and no timeout is shorter than a round trip."""
+    """No period is so short that simulated time could stall, and no timeout is shorter than a round trip."""
     scenario = draft.scenario
     has_messages = draft.sound(("cluster",), ("kuafu",), ("pangu", "model")) and not scenario.is_batched
     round_trip_ns = _round_trip_ns(draft) if has_messages else 0

@@ -43,12 +43,12 @@ _MAX_YEARS = 250
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """Outcome of one run of the batched model. Losses are by ground truth; times of recovery are from the queue on."""
+    """Outcome of one run of the batched model. Losses are by ground truth; recovery times count from queueing."""
 
     duration_ns: int
     #: Time, chunks of data and their bytes, of each instant at which data was lost.
     losses: tuple[tuple[int, int, int], ...]
-    #: Bytes of the pieces that failed for good.
+    #: Bytes of the pieces that failed permanently.
     destroyed_bytes: int
     repaired_pieces: int
     #: Bytes that repairs wrote, read, and sent between racks.
@@ -63,11 +63,11 @@ class Outcome:
     #: Time in which any group was unavailable and not lost, and its sum over the groups.
     unavailable_s: float
     unavailable_group_s: float
-    #: If asked for, of each repaired piece: its group, the pieces that this lacked at its start, and its end (ns).
+    #: If requested, for each repaired piece: its group, the pieces missing from the group at its start, and its end (ns).
     repairs: tuple[Ints, Ints, Ints] | None = None
-    #: If asked for, the disk of each piece at the end, [groups, width]; the number of disks for a piece that is gone.
+    #: If requested, the disk of each piece at the end, [groups, width]; the number of disks for a piece that is gone.
     disks: Column | None = None
-    #: For each of ``losses``, the groups that were whole enough before it. A lost stripe may lose more chunks later.
+    #: For each of ``losses``, the number of newly lost groups. A lost stripe may lose more chunks later.
     lost_groups: tuple[int, ...] = ()
     #: The time for which each limit of repair was binding (:data:`feitian_sim.pangu.repair_limits.LIMITS`).
     limit_durations_s: tuple[float, ...] = ()
@@ -95,7 +95,7 @@ class BatchedRuns:
         if scenario.pangu is None:
             raise ScenarioError(f"{loaded.path}: the scenario has no Pangu: add a section pangu with a dataset")
         check_memory(scenario, tables)
-        # A bad trace is refused before minutes are spent on the dataset.
+        # A bad trace is rejected before minutes are spent on the dataset.
         for fault in scenario.faults:
             if (trace := getattr(fault, "trace", None)) is not None:
                 found = loaded.base_dir, loaded.data_dirs, scenario.duration
@@ -103,7 +103,7 @@ class BatchedRuns:
         self._loaded = loaded
         self._config = config = scenario.pangu
         self._roles = roles(scenario)
-        #: What of the scenario has no effect in this model, in sentences.
+        #: The parts of the scenario that have no effect in this model, in sentences.
         self.left_out = left_out(scenario)
         sim = sim or Simulation(scenario.seed, run)
         with no_collection(), blaming(tuple(part.own for part in loaded.policies)):
@@ -191,7 +191,7 @@ class BatchedRuns:
         """A table of the layout's groups with every piece on the given disk: [groups, width]."""
         first, count = self.layout.table, len(self.layout.server_of)
         table = GroupTable.empty(first.scheme, first.first_disk, first.arrays.lengths)
-        # Each disk is dealt to as a server of its own.
+        # Each disk is treated as a separate server.
         own, room_bytes = np.arange(count + 1, dtype=np.int32), np.full(count, np.iinfo(np.int64).max)
         ends, dealt = np.ones(count), np.zeros(count, dtype=np.int64)
         for at in range(0, len(disks), _BLOCK):

@@ -2,9 +2,9 @@
 
 After recovery only heartbeats and pings are left, a fifth of a seed's events. So a check may let its second phase end on
 evidence: every operation was answered, silent sessions have ended, notices have arrived, one leader has stayed
-(:meth:`Invariant.settled`), and the loads that begin within the bound are done. A platform that does not recover never
-gives this evidence, and is judged at the bound. One that recovers and breaks again is found by the share of seeds that
-always run to their end, and by loads that begin after the bound.
+(:meth:`Invariant.settled`), and the loads that start within the bound are done. A platform that does not recover never
+gives this evidence, and is evaluated at the bound. A platform that recovers and breaks again is found by the share of
+seeds that always run to their end, and by loads that start after the bound.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Evidence:
         self._every_ns = config.look_every
 
     def next_look_ns(self, now_ns: int) -> int:
-        """The time of the next look."""
+        """The time of the next poll."""
         looks = max(0, (now_ns - self._first_ns) // self._every_ns + 1)
         return self._first_ns + looks * self._every_ns
 

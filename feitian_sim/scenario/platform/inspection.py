@@ -14,7 +14,7 @@ from feitian_sim.nuwa.wiring import NuwaCell
 from feitian_sim.runtime.cell_context import CellContext
 from feitian_sim.runtime.status_facts import Inspected, NameKnown, NameStatus, RoleStatus, SessionMissing
 
-#: Inspections within the bound. What fails only now and then is hardly ever wrong in all of them.
+#: Number of inspections within the bound. An intermittent failure hardly ever shows in all of them.
 _PER_BOUND = 8
 
 
@@ -43,7 +43,7 @@ class Inspections:
         context.sim.emit(Inspected(self._end_ns))
 
     def finish(self) -> None:
-        """Inspect at the end of the scenario. A run that ends early has no open promise that could be overdue."""
+        """Inspect at the end of the scenario. A run that ends early has no pending condition that could be overdue."""
         if self._last_ns < self._end_ns <= self._context.sim.now:
             self.inspect()
 

@@ -1,4 +1,4 @@
-"""Sets the loads of a scenario up."""
+"""Sets up the loads of a scenario."""
 
 from __future__ import annotations
 

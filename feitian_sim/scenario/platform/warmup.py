@@ -1,8 +1,8 @@
 """Warm-up: the part at the start of a run that statistics leave out, as given or as found by MSER-5.
 
-MSER-5 (White, Simulation 69, 1997) looks at a series for the start that does not belong: it leaves out as many leading
-batches of five values as make the standard error of the mean of the rest least. The series is what was completed in each
-of a thousand windows: operations of Pangu's clients and requests of other loads.
+MSER-5 (White, Simulation 69, 1997) detects the initial transient of a series: it drops the number of leading batches of
+five values that minimises the standard error of the mean of the rest. The series is the number of completions in each of
+a thousand windows: operations of Pangu's clients and requests of other loads.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ def sample_times_ns(scenario: Scenario) -> list[int]:
 
 
 def found_warmup_s(tables: Tables, least_s: float) -> float:
-    """The warm-up of a run in seconds, at least ``least_s``; that alone where nothing was completed."""
+    """The warm-up of a run in seconds, at least ``least_s``; exactly that if nothing was completed."""
     times = np.concatenate([tables.column(kind, "time_s") for kind in _COMPLETED])
     if not len(times):
         return least_s

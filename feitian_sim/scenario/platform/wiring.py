@@ -1,8 +1,8 @@
-"""From a loaded scenario to a platform that runs: builds everything and puts it together.
+"""From a loaded scenario to a platform that runs: builds and wires everything.
 
 The order is fixed, since events of one instant run in the order in which they were scheduled: simulation, hardware,
 Kuafu, the subsystems of the table (each after those that it needs), loads, faults, operations. Checkers and tables of
-facts listen from before the first fact.
+facts subscribe before the first fact.
 """
 
 from __future__ import annotations
@@ -63,8 +63,9 @@ from feitian_sim.scenario.plugins import blaming
 from feitian_sim.scenario.roles import bare_machines, machines_added_later, roles
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-#: Time stands still after so many events of one instant, plus so many for each machine, disk and client, which may all
-#: act at once. Source: own assumption; five times the limit of the invariant G8, and some seconds of wall time.
+#: Time counts as stalled after the first number of events in one instant, plus the second for each machine, disk and
+#: client, which may all act at once. Source: own assumption; five times the limit of the invariant G8, and some seconds
+#: of wall time.
 _EVENTS_PER_INSTANT, _EVENTS_PER_ACTOR = 1_000_000, 100
 
 
@@ -79,7 +80,7 @@ class Ran:
     subsystems: tuple[Subsystem, ...] = SUBSYSTEMS
     #: Why it ended before its time; empty if it did not.
     ended_because: str = ""
-    #: What of the scenario had no effect, in sentences.
+    #: The parts of the scenario that had no effect, in sentences.
     left_out: tuple[str, ...] = ()
     #: The configurations of the loads that ran.
     loads: Sequence[Any] = ()
@@ -124,7 +125,7 @@ def _simulation(
 class Platform:
     """Everything of one run, wired and ready."""
 
-    #: What of the scenario has no effect, in sentences.
+    #: The parts of the scenario that have no effect, in sentences.
     left_out: tuple[str, ...] = ()
     # The number of events after which the heap is next moved into huge pages.
     _huge_pages_at = EVENTS_BETWEEN
@@ -228,7 +229,7 @@ class Platform:
             operations.schedule(self.sim, self.datacenter, operator, planned)
 
     def _build_cells(self, *, operated: bool) -> operations.Operator | None:
-        """Build the subsystems; the result gets the scenario's operations: Pangu's operator, or Dayu where it is."""
+        """Build the subsystems. Returns the executor of operations: Dayu if present, else Pangu's operator."""
         configs = self._loaded.scenario.configured()
         options = preload_options(self._loaded.scenario, self.context)
         operator: operations.Operator | None = None
@@ -236,16 +237,16 @@ class Platform:
             if subsystem.name in configs:
                 cell = self.context.build(subsystem, configs[subsystem.name], **options.get(subsystem.name, {}))
                 if operated and isinstance(cell, PanguCell):
-                    # Now, since it has known the master since before time 0.
+                    # Created now, since it must know the master from before time 0.
                     operator = cell.operator
                 elif operated and subsystem is DAYU:
                     operator = cell
         return operator
 
     def _set_clocks(self, core: tuple[str, ...]) -> None:
-        """Set the wall clocks of a healed core right where they are wrong by more than ``zhongkui.skew``.
+        """Correct the wall clocks of a healed core that are wrong by more than ``zhongkui.skew``.
 
-        Where capabilities are renewed during the run, such a machine refuses the new ones, so it is not healthy.
+        Where capabilities are renewed during the run, such a machine rejects the new ones, so it is not healthy.
         """
         for name in core:
             clock = self.datacenter.machine(name).clock
@@ -266,10 +267,10 @@ class Platform:
         """
         try:
             with blaming(tuple(part.own for part in self._loaded.policies)), less_collection():
-                # The collector need not look through the platform again and again while it runs.
+                # Keep the garbage collector from rescanning the platform while it runs.
                 gc.freeze()
                 self.simulate()
-                # Nor through what the run has made, as it would at once afterwards.
+                # Also keep it from scanning the objects of the run, as it would right afterwards.
                 gc.freeze()
         finally:
             gc.unfreeze()
@@ -306,7 +307,7 @@ class Platform:
         sim, unfinished = self.sim, self.sim.unfinished
         for part in (*parts, *cells, self.context, sim, self):
             vars(part).clear()
-        # What was under way is closed now, and may trigger events and end operations while it ends.
+        # In-flight work is closed now, and may trigger events and end operations as it does.
         vars(sim).update(schedule=_ignored, unfinished=unfinished)
 
     def _simulate(self) -> None:
@@ -413,7 +414,7 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     there = [one for one in scenario.subsystems if one.name in configs]
     features = [feature for one in there for feature in one.features(configs[one.name], configs)]
     features += [feature for load in scenario.load for feature in getattr(load, "features", ())]
-    # By the names of subsystems, features and kinds of load an invariant knows whether it has anything to judge.
+    # The names of subsystems, features and kinds of load decide which invariants apply.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)
     if scenario.operations:
         parts += ("operations",)

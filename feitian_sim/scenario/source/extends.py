@@ -1,8 +1,8 @@
 """``extends: other.yaml``: a scenario as the difference from another.
 
-The name is relative to the file that says it. Mappings merge key by key, everything else (lists, values) is
-replaced; so is a mapping whose ``kind`` changes, since the options of one kind mean nothing to another. Positions
-keep pointing to the file in which a value stands.
+The name is relative to the extending file. Mappings merge key by key, everything else (lists, values) is replaced; so is
+a mapping whose ``kind`` changes, since the options of one kind mean nothing to another. Positions keep pointing to the
+file in which a value is written.
 """
 
 from __future__ import annotations
@@ -52,13 +52,13 @@ def _read(path: Path, shown: str, chain: tuple[Path, ...]) -> tuple[Source, list
         why = Problem(place, f"the file that this one extends has problems: {name}", KEY)
         raise ScenarioProblems([*problems, why, *error.problems]) from None
     _merge(base, source, ())
-    # The whole is the file that was asked for.
+    # The root position is that of the requested file.
     base.values[()] = source.values[()]
     return base, found + problems
 
 
 def _merge(base: Source, over: Source, path: KeyPath) -> None:
-    """Lay the mapping of ``over`` at ``path`` on that of ``base``."""
+    """Merge the mapping of ``over`` at ``path`` into that of ``base``."""
     below, above = _at(base.data, path), _at(over.data, path)
     for key, value in above.items():
         here = (*path, key)

@@ -66,7 +66,7 @@ def apply(source: Source, overrides: Iterable[str], default_of: DefaultOf = lamb
 def put(source: Source, path: KeyPath, value: Any, default_of: DefaultOf = lambda _: None) -> None:
     """Set one key, creating the mappings and lists on the way. Raises ScenarioProblems.
 
-    ``default_of`` gives the plain data that stands at a key path by default, or None.
+    ``default_of`` returns the default plain data at a key path, or None.
     """
     place = _place(dotted(path))
     container: Any = source.data

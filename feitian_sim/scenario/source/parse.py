@@ -1,9 +1,8 @@
 """Reading YAML 1.2 with the position of every key and value.
 
-``ruamel.yaml`` parses (pure, safe) into a graph of nodes, each with its mark; from the graph come the plain data
-and, for every key path, where its key and its value stand. YAML 1.2 takes ``no``, ``1:30`` and ``010`` for what they
-are. What a text can do to hurt is bounded before it is done: bytes before reading, depth while composing, values
-while aliases are expanded.
+``ruamel.yaml`` parses (pure, safe) into a graph of nodes, each with its mark; from the graph come the plain data and, for
+every key path, the positions of its key and its value. YAML 1.2 does not misread ``no``, ``1:30`` and ``010``. Resource
+limits are enforced up front: bytes before reading, depth while composing, values while aliases are expanded.
 """
 
 from __future__ import annotations
@@ -26,9 +25,9 @@ SIZE_BYTES_MOST = 1 << 20
 
 
 def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
-    """The scenario file at ``path``, and what is wrong inside that does not stop the reading (duplicate keys).
+    """The scenario file at ``path``, and its non-fatal problems (duplicate keys).
 
-    ``shown`` is the name for messages. Raises ScenarioProblems when there is nothing to go on with.
+    ``shown`` is the name for messages. Raises ScenarioProblems when reading cannot continue.
     """
     name = shown or str(path)
     source, problems = parse(_text(path, name), name)
@@ -38,7 +37,7 @@ def read(path: Path, shown: str | None = None) -> tuple[Source, list[Problem]]:
     if not isinstance(source.data, dict):
         found = describe(source.data)
         raise refused(source.values[()], f"a scenario is a mapping of keys to values; found {found}")
-    # Keys that begin with "x-" hold anchors for use elsewhere in the file.
+    # Keys that start with "x-" hold anchors for use elsewhere in the file.
     for key in [key for key in source.data if key.startswith("x-")]:
         del source.data[key]
         source.forget((key,))

@@ -1,7 +1,7 @@
 """The shape of a scenario: walking pydantic annotations by key, item and ``kind``.
 
-Both messages and ``explain`` ask the same thing: which models, and so which keys and kinds, are allowed at a
-place. The answer comes from the models' own annotations, so nothing is written down twice.
+Both messages and ``explain`` need the same thing: which models, and so which keys and kinds, are allowed at a place. The
+answer comes from the models' own annotations, so nothing is written down twice.
 """
 
 from __future__ import annotations
@@ -84,8 +84,8 @@ def inner(branch: Branch, part: str | int) -> list[Any]:
 class Place:
     """The place of a pydantic error.
 
-    ``path`` is the part of it that is in the data, ``rest`` what is not; ``allowed`` may stand there, ``parents`` may
-    hold it.
+    ``path`` is the part of it that is in the data, ``rest`` the remainder; ``allowed`` are the types allowed there,
+    ``parents`` those of its container.
     """
 
     path: KeyPath
@@ -111,7 +111,7 @@ def locate(model: type[BaseModel], data: Any, loc: Sequence[str | int]) -> Place
             data = data[part]
             path.append(part)
         elif not rest and below and _is_left_out(allowed, part):
-            # What the model wraps stands there by itself.
+            # The value that the model wraps is written directly.
             pass
         elif below or not _is_type_name(part):
             rest.append(part)
@@ -130,7 +130,7 @@ def _has(data: Any, part: str | int) -> bool:
 
 
 def _is_left_out(allowed: Sequence[Branch], part: str | int) -> bool:
-    """Whether a scenario may write what stands under this key in place of the mapping that holds it."""
+    """Whether a scenario may write the value of this key in place of the mapping that holds it."""
     return any(getattr(branch.model, "short_for", None) == part for branch in allowed)
 
 

@@ -1,7 +1,7 @@
 """Turns pydantic's errors into problems: each with its place, the value found, the allowed ones and the nearest name.
 
-Each error's ``loc`` is followed through the data to the key or value that it is about. An unknown key is reported at
-the key, a wrong value at the value, a missing key at the mapping that lacks it.
+Each error's ``loc`` is followed through the data to the key or value that it is about. An unknown key is reported at the
+key, a wrong value at the value, a missing key at the mapping that should contain it.
 """
 
 from __future__ import annotations

@@ -22,12 +22,12 @@ _TAG = "tag:yaml.org,2002:"
 
 @dataclass(slots=True)
 class Source:
-    """Plain data of a scenario and where each part of it stands."""
+    """Plain data of a scenario, and the position of each part of it."""
 
     data: dict[str, Any]
-    #: Where a key stands (for an item of a list: the item).
+    #: The position of each key (for an item of a list: of the item).
     keys: dict[KeyPath, Position] = field(default_factory=dict)
-    #: Where a value begins.
+    #: The start position of each value.
     values: dict[KeyPath, Position] = field(default_factory=dict)
 
     def key(self, path: KeyPath) -> Position:
@@ -85,7 +85,7 @@ class Walk:
         self._open: list[Node] = []
 
     def plain(self, node: Node, path: KeyPath) -> Any:
-        """The data of ``node``, which stands at ``path``."""
+        """The data of ``node``, which is at ``path``."""
         position = mark(self.name, node.start_mark)
         self._spend(position)
         if any(node is outer for outer in self._open):

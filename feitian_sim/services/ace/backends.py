@@ -22,7 +22,7 @@ from feitian_sim.services.rds.config import RecordsDataset, origin_of
 from feitian_sim.services.rds.wiring import RdsCell
 
 _RETRY_NS = SECOND
-#: Objects that are written at once.
+#: Number of objects that are written concurrently.
 _WRITERS = 8
 
 
@@ -106,7 +106,7 @@ class Content:
             yield from self._insist(partial(client.put, bucket, object_name(number), content))
 
     def _insist(self, operation: Callable[[], Steps]) -> Steps:
-        """Carry out an operation until it succeeds."""
+        """Retry an operation until it succeeds."""
         while True:
             try:
                 yield from operation()

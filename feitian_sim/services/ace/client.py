@@ -1,7 +1,8 @@
 """Browser: a user's client of web applications.
 
-A page is asked for once, of any router. If that dies meanwhile, another one is asked, unless the page may have been
-carried out and writes something: then the same one is asked again, and the browser gives up if it does not come back.
+A page is requested once, from any router. If that router dies meanwhile, the request goes to another, unless the page
+writes and may have been executed: then it is retried at the same router, and the browser gives up if that does not come
+back.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from feitian_sim.services.ace.ports import ROUTERS
 _ROUTERS = f"nuwa://cell/{ROUTERS}"
 
 
-#: Of a request that no router has answered.
+#: The result of a request that no router has answered.
 _NO_ANSWER = m.Answer(0)
 
 
@@ -54,7 +55,7 @@ class Browser:
         self._requests = 0
 
     def get(self, page: str, item: int, visitor: Visitor, done: Callable[[str, str], object]) -> None:
-        """Ask for a page; ``done(error, cookie)`` when it has come, or has not. ``error`` is empty if it has."""
+        """Request a page; ``done(error, cookie)`` is called when the request ends. ``error`` is empty on success."""
         self._requests += 1
         request = f"{self._name}~{self._requests}"
         start_ns, unfinished = self._sim.now, self._sim.unfinished

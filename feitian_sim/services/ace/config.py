@@ -17,7 +17,7 @@ _NAME = r"^[a-z][a-z0-9-]{0,30}[a-z0-9]$"
 
 
 class HealthConfig(StrictModel):
-    """Health checks of routers."""
+    """The health checks that routers run on instances."""
 
     every: Duration = Field(
         default=written("5s"),
@@ -100,7 +100,7 @@ class RoutingConfig(StrictModel):
 
 
 class ScaleConfig(StrictModel):
-    """Scaling: how many instances an application has, by its load."""
+    """Autoscaling: how many instances an application has, by its load."""
 
     min: int = Field(default=2, ge=0, description="Fewest instances (count); default 2. Source: one may fail.")
     max: int = Field(default=10, ge=1, description="Most instances (count); default 10. Source: chosen.")
@@ -154,7 +154,7 @@ class ScaleConfig(StrictModel):
 
 
 class RolloutConfig(StrictModel):
-    """Release of another version: how its instances take the place of the others."""
+    """Rolling release of another version: how its instances replace the others."""
 
     surge: int = Field(
         default=1,
@@ -189,7 +189,7 @@ class RolloutConfig(StrictModel):
 
 
 class VersionConfig(StrictModel):
-    """Version of an application. What it does otherwise than the application says is stated here."""
+    """A version of an application. Its differences from the application's settings are stated here."""
 
     version: Version = Field(description="Its number: numbers with dots, in quotes ('1.10').")
     start: DurationDistribution = Field(
@@ -209,7 +209,7 @@ class VersionConfig(StrictModel):
 
 
 class ReleaseOrder(StrictModel):
-    """Order of the developer: this version from now on. The one before is as good as a new one."""
+    """The developer's command to release a version. It may also name an earlier version."""
 
     at: Duration = Field(description="When it is given, as a time since the beginning of the run.")
     version: Version = Field(description="The version.")

@@ -8,7 +8,7 @@ from __future__ import annotations
 OK = 200
 #: The page itself has failed.
 PAGE_FAILED = 500
-#: An instance that got the request has ended or refused it, and no other one may get it.
+#: The instance that got the request has died or rejected it, and it cannot be retried elsewhere.
 BAD_GATEWAY = 502
 #: No instance was free in time.
 UNAVAILABLE = 503

@@ -21,7 +21,7 @@ class PageEnded(Fact):
 
 @fact("ace.instance_ordered")
 class InstanceOrdered(Fact):
-    """The control server wants another instance. ``most``: as many may be there at a time."""
+    """The control server has requested another instance. ``most``: the maximum number of instances at a time."""
 
     application: str
     instance: str
@@ -31,7 +31,7 @@ class InstanceOrdered(Fact):
 
 @fact("ace.instance_serving")
 class InstanceServing(Fact):
-    """An instance has booted, and its application serves. ``start_ns``: when it was ordered."""
+    """An instance has booted, and its application serves. ``start_ns``: when it was requested."""
 
     application: str
     instance: str
@@ -41,7 +41,7 @@ class InstanceServing(Fact):
 
 @fact("ace.instance_leaving")
 class InstanceLeaving(Fact):
-    """An instance is to leave: routers send it no more requests, then it is stopped."""
+    """An instance starts to drain: routers send it no more requests, then it is stopped."""
 
     application: str
     instance: str
@@ -60,7 +60,7 @@ class InstanceGone(Fact):
 
 @fact("ace.instance_refused", canonical=False)
 class InstanceRefused(Fact):
-    """ECS makes no instance for now. It is asked again and again; only the first refusal is told."""
+    """ECS rejected the request for an instance. It is retried; only the first rejection is emitted."""
 
     application: str
     instance: str
@@ -69,7 +69,7 @@ class InstanceRefused(Fact):
 
 @fact("ace.scaled")
 class Scaled(Fact):
-    """An application is to have another number of instances, for its load or by its configuration."""
+    """The desired number of an application's instances has changed, by autoscaling or by its configuration."""
 
     application: str
     before: int
@@ -87,8 +87,10 @@ class ReleaseBegan(Fact):
 
 @fact("ace.release_ended")
 class ReleaseEnded(Fact):
-    """A release has ended. ``outcome``: ``done``, ``rolled-back``, or ``replaced`` by another order; ``why``: what was
-    wrong with the version."""
+    """A release has ended: ``outcome`` is ``done``, ``rolled-back``, or ``replaced`` by another release.
+
+    ``why``: what was wrong with the version.
+    """
 
     application: str
     version: str
@@ -99,8 +101,7 @@ class ReleaseEnded(Fact):
 
 @fact("ace.sampled", canonical=False)
 class Sampled(Fact):
-    """Instances of a version of an application: those that start, that routers find healthy, that are unhealthy, and that
-    leave."""
+    """The number of instances of an application's version that are starting, healthy, unhealthy and leaving."""
 
     application: str
     version: str
@@ -112,8 +113,10 @@ class Sampled(Fact):
 
 @fact("ace.instance_still_leaving", canonical=False, detail=True)
 class InstanceStillLeaving(Fact):
-    """A new control server finds in the record that an instance is to leave. The last one may have died before it knew
-    that this was durable."""
+    """A new control server finds in the record that an instance is leaving.
+
+    The previous server may have died before it knew that this was durable.
+    """
 
     application: str
     instance: str
@@ -121,8 +124,10 @@ class InstanceStillLeaving(Fact):
 
 @fact("ace.asked", canonical=False, detail=True)
 class PageAsked(Fact):
-    """A user has asked for the page ``op`` of the application ``key``. The request must have ended at ``until_ns``.
-    ``writes``: whether the page changes anything."""
+    """A user has requested the page ``op`` of the application ``key``.
+
+    The request must have ended at ``until_ns``. ``writes``: whether the page changes anything.
+    """
 
     request: str
     key: str
@@ -143,7 +148,7 @@ class RequestEnded(Fact):
 
 @fact("ace.page_began", canonical=False, detail=True)
 class PageBegan(Fact):
-    """An instance has begun to carry out the page of a request. ``writes``: whether it changes anything."""
+    """An instance has started to execute the page of a request. ``writes``: whether it changes anything."""
 
     address: str
     request: str
@@ -152,7 +157,7 @@ class PageBegan(Fact):
 
 @fact("ace.page_over", canonical=False, detail=True)
 class PageOver(Fact):
-    """An instance has carried it out, or has failed to."""
+    """An instance has finished executing a page, with or without success."""
 
     address: str
     request: str
@@ -160,7 +165,7 @@ class PageOver(Fact):
 
 @fact("ace.closed", canonical=False, detail=True)
 class InstanceClosed(Fact):
-    """An instance has answered what it had begun, and may be stopped; or it has waited for as long as it may."""
+    """An instance may be stopped: it has answered its in-flight requests, or its drain has timed out."""
 
     address: str
     waited_ns: int

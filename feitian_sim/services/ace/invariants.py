@@ -1,7 +1,7 @@
-"""Invariants of ACE: requests of users, the instances that get them, and how many there are.
+"""Invariants of ACE: user requests, the instances that receive them, and the number of instances.
 
-They are judged by what routers send, what instances carry out, and what browsers get. The control server is asked for
-nothing but the number of instances that it allows.
+They are evaluated from what routers send, instances execute and browsers receive. Only the instance limit is taken from
+the control server.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ if TYPE_CHECKING:
 
 _ACE = ("ace",)
 _LOADS = ("web",)
-#: Errors of users when a router or an instance does not answer any more.
+#: Errors that users see when a router or an instance stops responding.
 _LOST = ("no-router", "502", "504")
 
 
 class WritingPagesRunOnce(Invariant):
-    """AC1: at most once, judged by what instances carry out."""
+    """AC1: at-most-once execution, checked against the pages that instances execute."""
 
     id = "AC1"
     name = "ace.writes-at-most-once"
@@ -36,7 +36,7 @@ class WritingPagesRunOnce(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # The instance that has begun each request.
+        # The instance that started each request.
         self._begun: dict[str, str] = {}
 
     @on("ace.page_began")
@@ -51,7 +51,7 @@ class WritingPagesRunOnce(Invariant):
 
 
 class SickInstancesGetNothing(Invariant):
-    """AC2: judged by the checks of each router."""
+    """AC2: checked against each router's health checks."""
 
     id = "AC2"
     name = "ace.no-routing-to-unhealthy"
@@ -61,7 +61,7 @@ class SickInstancesGetNothing(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # By router and instance: whether it is healthy, and checks in a row that say the contrary.
+        # By router and instance: whether it is healthy, and the number of consecutive checks that disagree.
         self._health: dict[tuple[str, str], tuple[bool, int]] = {}
 
     @on("ace.checked")
@@ -72,7 +72,7 @@ class SickInstancesGetNothing(Invariant):
             return
         is_healthy, in_a_row = self._health[of]
         in_a_row = 0 if fact.ok == is_healthy else in_a_row + 1
-        # An instance that was never healthy is so after one check, any other after some.
+        # An instance that was never healthy needs one passed check; any other needs several.
         needed = fact.fall if is_healthy else 1
         self._health[of] = (fact.ok, 0) if in_a_row >= needed else (is_healthy, in_a_row)
 
@@ -85,7 +85,7 @@ class SickInstancesGetNothing(Invariant):
 
 
 class ThreadsAreGivenBack(Invariant):
-    """AC7: a count that leaks shows to users only when all threads of all instances seem to be taken."""
+    """AC7: users notice a leaked in-flight count only when all threads of all instances appear busy."""
 
     id = "AC7"
     name = "ace.no-thread-leaks"
@@ -103,7 +103,7 @@ class ThreadsAreGivenBack(Invariant):
         self.evaluated += 1
         self._open[fact.router, fact.address] += 1
         waiting = self._open[fact.router, fact.address]
-        # A request is sent again before its failed call is given back.
+        # A request is retried before its failed call is released.
         if fact.in_flight > waiting + 1:
             self.broken(now_ns, f"{fact.router} counts {fact.in_flight} requests at {fact.address}, and has {waiting}")
 
@@ -113,7 +113,7 @@ class ThreadsAreGivenBack(Invariant):
 
 
 class NothingIsCutOff(Invariant):
-    """AC3: judged by the pages that are under way when an instance says that it may be stopped."""
+    """AC3: checked against the pages in flight when an instance reports that it can be stopped."""
 
     id = "AC3"
     name = "ace.graceful-drain"
@@ -142,7 +142,7 @@ class NothingIsCutOff(Invariant):
 
 
 class InstancesAreLimited(Invariant):
-    """AC4: judged by what is ordered and what leaves."""
+    """AC4: checked against the instances that are requested and removed."""
 
     id = "AC4"
     name = "ace.instance-limits"
@@ -171,7 +171,7 @@ class InstancesAreLimited(Invariant):
 
 
 class OldLeavesAfterNewServes(Invariant):
-    """AC8: judged by which instances have ever served. Which of them are healthy, only the control server knows."""
+    """AC8: checked against the instances that have ever served. Only the control server knows their health."""
 
     id = "AC8"
     name = "ace.zero-downtime-release"
@@ -181,7 +181,7 @@ class OldLeavesAfterNewServes(Invariant):
 
     def __init__(self) -> None:
         super().__init__()
-        # The version of each instance that stays, by application.
+        # The version of each instance that is not being removed, by application.
         self._staying: dict[str, dict[str, str]] = {}
         self._served: dict[str, None] = {}
 
@@ -210,7 +210,7 @@ class OldLeavesAfterNewServes(Invariant):
 
 
 class RequestsEndOnce(Invariant):
-    """AC6: judged by browsers."""
+    """AC6: checked at the browsers."""
 
     id = "AC6"
     name = "ace.requests-end-once"
@@ -235,17 +235,17 @@ class RequestsEndOnce(Invariant):
             self.broken(now_ns, f"request {fact.request} has ended {(now_ns - until_ns) / 1e9:.3f} s too late")
 
     def at_end(self, now_ns: int) -> None:
-        """Judge those that never end."""
+        """Check the requests that never ended."""
         for request, until_ns in self._open.items():
             if until_ns < now_ns:
                 self.broken(now_ns, f"request {request} has not ended, and should have at {until_ns / 1e9:.3f} s")
 
 
 class PagesAreServedAgain(AnsweredAgain):
-    """AC5: NW15 for pages, judged by browsers.
+    """AC5: NW15 for pages, checked at the browsers.
 
-    What a router outside the core answers is not judged. A router or an instance outside the core may end with a request,
-    which is not repeated if its page writes.
+    Responses from a router outside the core are not checked. A router or an instance outside the core may die with a
+    request in flight, which is not retried if its page writes.
     """
 
     id = "AC5"
@@ -260,7 +260,7 @@ class PagesAreServedAgain(AnsweredAgain):
         self._writes: dict[str, bool] = {}
 
     def hears(self) -> Mapping[str, Handler]:
-        """The facts of browsers, in place of a history."""
+        """Subscribe to the browsers' facts instead of a history."""
         return {"ace.asked": self._asked, "ace.ended": self._ended}
 
     def _asked(self, now_ns: int, fact: facts.PageAsked) -> None:

@@ -1,4 +1,4 @@
-"""Checks of the section ``ace``: what its pages use is there, released versions exist, and loads ask for its pages."""
+"""Lint checks of the section ``ace``: page backends, released versions and the pages of loads must exist."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from feitian_sim.services.rds.config import RdsConfig, RecordsDataset, origin_of
 
 
 def applications_are_possible(draft: LintContext) -> Iterator[Problem]:
-    """Each application has a flavour for its instances, versions for its releases, and what its pages use."""
+    """Each application's flavour, released versions and page backends exist."""
     ace, ecs = draft.config(AceConfig), draft.config(EcsConfig)
     if ace is None or not draft.sound(("ace",)):
         return
@@ -44,7 +44,7 @@ def _releases(draft: LintContext, path: KeyPath, application: ApplicationConfig)
 
 
 def releases_begin_in_time(draft: LintContext) -> Iterator[Problem]:
-    """Warning: a release after the end of the run never begins."""
+    """Warning: a release scheduled after the end of the run never starts."""
     ace = draft.config(AceConfig)
     if ace is None or not draft.sound(("ace",), ("duration",)):
         return
@@ -73,7 +73,7 @@ def releases_get_requests(draft: LintContext) -> Iterator[Problem]:
 
 
 def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterator[Problem]:
-    """What a page uses is there, with a key or rows that fit."""
+    """The backends that a page uses exist, with a suitable key or dataset."""
     ots, oss, rds = draft.config(OtsConfig), draft.config(OssConfig), draft.config(RdsConfig)
     for place, step in enumerate(steps):
         at = (*path, place)
@@ -98,7 +98,7 @@ def _steps(draft: LintContext, path: KeyPath, steps: tuple[Any, ...]) -> Iterato
 
 
 def loads_have_applications(draft: LintContext) -> Iterator[Problem]:
-    """Each load of users names an application, and pages that it has."""
+    """Each web load names an existing application and pages of that application."""
     ace = draft.config(AceConfig)
     if ace is None or not draft.sound(("ace",)):
         return

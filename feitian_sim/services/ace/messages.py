@@ -5,15 +5,14 @@ from __future__ import annotations
 from feitian_sim.kernel import record
 from feitian_sim.services.ace.errors import OK
 
-#: Of a request with its headers, and of what an answer has beside its page. Source: HTTP Archive, some hundred bytes
-#: each.
+#: Size of a request with its headers, and of a response without its page. Source: HTTP Archive, a few hundred bytes each.
 _REQUEST_BYTES = 700
 _HEADER_BYTES = 400
 
 
 @record
 class Visit:
-    """User to router: a page, please. ``cookie``: the instance that has answered this visitor before."""
+    """User to router: request a page. ``cookie``: the instance that served this visitor before."""
 
     application: str
     page: str
@@ -50,7 +49,7 @@ class Answer:
 
 @record
 class Serve:
-    """Router to instance: carry out the page of this request."""
+    """Router to instance: execute the page of this request."""
 
     visit: Visit
 
@@ -76,19 +75,19 @@ class Page:
 
 @record
 class Closed:
-    """Instance to router: I am being stopped, and have not begun this."""
+    """Instance to router: the instance is stopping and has not started this request."""
 
 
 @record
 class Check:
-    """Router to instance: are you well?"""
+    """Router to instance: health check."""
 
     application: str
 
 
 @record
 class Checked:
-    """Instance to router: whether it is, and how long it has computed since its boot."""
+    """Instance to router: whether the instance is healthy, and its CPU time since boot."""
 
     is_healthy: bool
     busy_ns: int
@@ -108,25 +107,25 @@ class Started:
 
 @record
 class TargetReport:
-    """What a router says of an instance. Counts are those since its last report."""
+    """A router's report on an instance. Counts are since its last report."""
 
     address: str
     is_healthy: bool
     in_flight: int
     requests: int
     errors: int
-    #: Share of the processors' time that the instance has computed.
+    #: CPU utilisation of the instance.
     busy_ratio: float
 
 
 @record
 class PoolReport:
-    """What a router says of an application."""
+    """A router's report on an application."""
 
     application: str
     #: Requests that have not been answered.
     in_flight: int
-    #: Those answered in the last interval of reports.
+    #: Rate of requests answered in the last report interval.
     requests_per_s: float
     targets: tuple[TargetReport, ...]
 
@@ -146,7 +145,7 @@ class Report:
 
 @record
 class ReleaseVersion:
-    """Developer to control server: this version from now on. Answered by :class:`Done`, or by an :class:`Answer` 404."""
+    """Developer to control server: release a version. The reply is :class:`Done` or an :class:`Answer` 404."""
 
     application: str
     version: str
@@ -154,7 +153,7 @@ class ReleaseVersion:
 
 @record
 class Done:
-    """Control server: it is noted, and will not be forgotten."""
+    """Control server: the request is recorded durably."""
 
 
 # The operator

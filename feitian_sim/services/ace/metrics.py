@@ -25,7 +25,7 @@ from feitian_sim.runtime.incident import Incident, Span, counted, waves
 _PAGE, _ORDERED, _SERVING = "ace.page", "ace.instance_ordered", "ace.instance_serving"
 #: Number of evenly spaced instants at which instances are counted: each lifetime is exact to 0.01 % of the run.
 _INSTANTS = 10_000
-#: A request in flight is overdue only after at least so many seconds. Source: own choice.
+#: Minimum time in flight, in seconds, before a request counts as overdue. Source: own choice.
 _OVERDUE_S = 1.0
 _BEGAN, _ENDED = "ace.release_began", "ace.release_ended"
 
@@ -36,7 +36,7 @@ def _per_s(tables: Tables) -> Measured:
 
 
 def _in_flight_s(tables: Tables, **values: object) -> Floats:
-    """When the requests started that were in flight at the end of the run."""
+    """Start times of the requests that were in flight at the end of the run."""
     return rows(tables.columns("run.unfinished"), ends_as=_PAGE, **values).get("start_s", np.zeros(0))
 
 
@@ -110,7 +110,7 @@ def _starts(tables: Tables) -> Measured:
 
 
 def _releases(tables: Tables) -> Measured:
-    """Time of each release that was not replaced by another; one that is under way at the end counts so far."""
+    """Duration of each release that was not superseded; one still in progress counts until the end of the run."""
     began, ended = tables.columns(_BEGAN), tables.columns(_ENDED)
     if not began:
         return None

@@ -1,4 +1,4 @@
-"""Carries out the steps of pages in one instance, through its clients of OTS, OSS and RDS."""
+"""Executes the steps of pages in one instance, through its clients of OTS, OSS and RDS."""
 
 from __future__ import annotations
 
@@ -28,13 +28,13 @@ from feitian_sim.services.rds.datasets import RECORDS
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Update
 from feitian_sim.services.rds.statements import Statement as SqlStatement
 
-#: Rows that an instance keeps in its memory; the oldest goes first.
+#: Rows that an instance caches in memory; the oldest is evicted first.
 _KEPT_ROWS = 10_000
 #: Bytes of the column that a page writes. Source: a field of YCSB.
 _CELL_BYTES = 100
 #: Records of a range.
 _RANGE = 10
-#: The number of a new record begins with the time in microseconds, then has the number of its instance.
+#: The id of a new record is the time in microseconds, followed by the number of its instance.
 _INSTANCES = 1 << 12
 
 
@@ -54,12 +54,12 @@ class Backends(Protocol):
         ...
 
     def records_in(self, table: str) -> int:
-        """Number of records that a table of OTS, or a database of RDS, had at the beginning."""
+        """Initial number of records in a table of OTS or a database of RDS."""
         ...
 
 
 class PageSteps:
-    """What the pages of one instance use: its clients, made when they are first needed, and the rows that it keeps."""
+    """Page execution in one instance: its backend clients, created on first use, and its row cache."""
 
     def __init__(
         self, instance: RunningInstance, endpoint: Endpoint, name: str, slower: float, backends: Backends
@@ -78,11 +78,11 @@ class PageSteps:
         self._rows: dict[tuple[str, str], None] = {}
         self._written = 0
         self._last_record = 0
-        #: Processor time of all pages since the boot.
+        #: CPU time of all pages since the boot.
         self.busy_ns = 0
 
     def carry_out(self, page: PageConfig, visit: Visit) -> Steps:
-        """Carry out a page. Raises a SimulatedError if a step fails."""
+        """Execute a page. Raises a SimulatedError if a step fails."""
         for step in page.steps:
             if type(step) is ComputeStep:
                 duration_ns = int(step.time.sample(self._draws) * self._slower)

@@ -45,7 +45,7 @@ class WriteRowStep(StrictModel):
 
 
 class GetObjectStep(StrictModel):
-    """Gets an object from OSS. The objects are written before the application begins."""
+    """Gets an object from OSS. The objects are written before the application starts."""
 
     kind: Literal["get-object"]
     bucket: str = Field(
@@ -62,7 +62,7 @@ class GetObjectStep(StrictModel):
 
 
 class TransactionStep(StrictModel):
-    """Carries out statements on records of a database of RDS, in one transaction."""
+    """Executes statements on records of a database of RDS, in one transaction."""
 
     kind: Literal["transaction"]
     database: str = Field(description="The database, one of rds.databases, with the dataset {kind: records}.")
@@ -93,7 +93,7 @@ class PageConfig(StrictModel):
 
     @property
     def writes(self) -> bool:
-        """Whether it changes anything, so that it must not be carried out twice for one request."""
+        """Whether the page has side effects, so that it must not be executed twice for one request."""
         return self.sends or any(
             isinstance(step, WriteRowStep)
             or (isinstance(step, TransactionStep) and any(not one.startswith("select") for one in step.statements))

@@ -1,7 +1,7 @@
 """Permissions of ACE: an application is the resource ``ace://cell/<application>``.
 
-Users need ``read`` to see its pages, developers ``write`` to release a version. What routers, instances and control
-servers say to each other is under ``ace://cell/.engine``.
+Users need ``read`` to see its pages, developers ``write`` to release a version. Calls between routers, instances and
+control servers are under ``ace://cell/.engine``.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""The program of an application's instances: it serves the pages of one version on its port.
+"""The program of an application's instances: a web server for the pages of one version.
 
-As many requests as there are threads are carried out at a time, and the others wait for one. An instance that is being
-stopped begins nothing new, and ends when it has answered what it had accepted.
+Each thread executes one request at a time; further requests are queued. On a graceful shutdown an instance accepts no new
+requests, and exits when it has answered those it had accepted.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from feitian_sim.services.ecs.program import RunningInstance
 
 _CALL_NS = SECOND
 _RETRY_NS = SECOND // 10
-#: Size of a page that only says what is wrong.
+#: Size of an error page.
 _ERROR_BYTES = 500
 
 
@@ -94,13 +94,13 @@ class ApplicationServer:
         self._waiting: deque[IncomingCall] = deque()
         self._is_closed = False
         self._closed_ns = 0
-        # Called when all that it has begun is answered.
+        # Called when all accepted requests are answered.
         self._closing: list[Callable[[], object]] = []
         endpoint.serve(m.Serve, self._serve, ENGINE)
         endpoint.serve(m.Check, self._check, ENGINE)
 
     def register(self, directory: LeaderDirectory) -> None:
-        """Tell the control server where this instance serves."""
+        """Register this instance's address with the control server."""
         finder = LeaderFinder(self._endpoint, directory)
         message = m.Started(self._config.name, self._name, self._endpoint.address)
         send_until_answered(self._owner, partial(finder.call, message, _CALL_NS), _RETRY_NS)
@@ -158,10 +158,10 @@ class ApplicationServer:
         if self._is_closed and not self._busy:
             self._over()
 
-    # The end
+    # Shutdown
 
     def close(self, done: Callable[[], object]) -> None:
-        """Begin nothing new, and call ``done()`` when all is answered, or when nobody waits for an answer any more."""
+        """Drain: accept no new requests, and call ``done()`` when all are answered or have timed out."""
         self._closing.append(done)
         if self._is_closed and self._busy:
             return

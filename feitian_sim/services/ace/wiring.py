@@ -31,20 +31,20 @@ from feitian_sim.services.ecs.wiring import EcsCell
 _USER = "ace"
 _DEVELOPER_PORT = 8020
 _CALL_NS = 5 * SECOND
-#: Longest wait for a router that finishes its requests.
+#: Timeout for a router to drain its requests.
 _DRAIN_NS = 120 * SECOND
 
 
 @dataclass(frozen=True, slots=True)
 class Ground:
-    """What ACE stands on: instances of ECS, and the services that pages use."""
+    """Dependencies of ACE: instances of ECS, and the services that pages use."""
 
     #: Makes a client of ECS for a process.
     ecs: Callable[[ServerProcess], Instances]
-    #: Calls as soon as instances can be made.
+    #: Runs a callback as soon as instances can be created.
     when_ready: Callable[[Callable[[], object]], object]
     image: str
-    #: Virtual processors of each flavour.
+    #: vCPUs of each flavour.
     cores: Mapping[str, int]
     backends: Backends
 
@@ -81,10 +81,11 @@ class AceCell:
         self._names = NamedServers(nuwa, ROUTERS, config.session)
         self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._router(machine, cores))
         sim.probes.append(self._sample)
-        # Applications that serve, and what waits for others. One without instances gets them when somebody comes.
+        # Applications that are serving, and callbacks waiting for the rest. An application without instances scales up on
+        # its first request.
         self._serving = dict.fromkeys([one.name for one in config.applications if not one.instances])
         self._waiting: dict[str, list[Callable[[], object]]] = {}
-        #: Whether the objects are there that pages get.
+        #: Whether the objects that pages fetch have been written.
         self.has_content = True
         context.vacating[ROUTER_ROLE] = _vacate
         context.at_start.append(self._order_releases)
@@ -113,7 +114,7 @@ class AceCell:
     # Releases
 
     def _order_releases(self) -> None:
-        """Have the developer order each release at its time."""
+        """Schedule the developer's request for each release."""
         machine = self._context.datacenter.machines[0]
         owner, credential = self._sim.owner("ace.developer"), self._context.identities.user(_USER)
         if any(one.releases for one in self.config.applications):
@@ -129,7 +130,7 @@ class AceCell:
         message = m.ReleaseVersion(application.name, order.version)
         send_until_answered(endpoint.owner, partial(finder.call, message, _CALL_NS), SECOND)
 
-    # For others
+    # Interface for other packages
 
     def _serves(self, application: str) -> None:
         """A router has found a healthy instance."""
@@ -138,7 +139,7 @@ class AceCell:
             self._tell_ready()
 
     def content_written(self) -> None:
-        """The objects are there that pages get."""
+        """Record that the objects that pages fetch have been written."""
         self.has_content = True
         self._tell_ready()
 
@@ -188,7 +189,7 @@ def build(context: CellContext, config: AceConfig) -> AceCell:
 
 
 def _vacate(operator: Endpoint, machine: str, is_back: bool, done: Callable[[], object]) -> None:
-    """See :data:`~feitian_sim.runtime.cell_context.Vacate`. A router is found again when it starts."""
+    """See :data:`~feitian_sim.runtime.cell_context.Vacate`. A router re-registers when it starts."""
     if is_back:
         done()
         return

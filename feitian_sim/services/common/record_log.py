@@ -1,8 +1,8 @@
-"""The record log of an elected server: its records, every change of which is on Pangu before anybody is told of it.
+"""The write-ahead record log of an elected server: every change is durable in Pangu before it is exposed.
 
-A record never changes; it is replaced by another one under the same ``id``. A change counts in memory at once, so that
+A record is immutable; it is replaced by another one under the same ``id``. A change is applied in memory at once, so that
 the next decision sees it. ``then`` is called when it is durable. The log has one writer: when another server has taken it
-over, nothing more can be written, and this one stops.
+over, nothing more can be written, and this server stops.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from feitian_sim.pangu.client.retry import PanguError
 R = TypeVar("R")
 #: A record that replaces another one, or (kind, id) of one that is removed.
 Change = Any | tuple[type[Any], str]
-#: Changes after which the log begins anew, with all records at its beginning.
+#: Checkpoint interval: changes after which the log is rolled, starting with a snapshot of all records.
 _CHECKPOINT = 20_000
-#: Bytes of an entry beside what is in it.
+#: Header bytes of an entry.
 _HEAD_BYTES = 16
 _pack = msgpack.Packer().pack
 
@@ -107,7 +107,7 @@ class RecordLog:
             self._tell()
 
     def close(self) -> None:
-        """End the server's use of the log: what waits for a write is not called any more."""
+        """Stop using the log: callbacks that wait for a write are no longer called."""
         self._is_lost = True
 
     def _apply(self, changes: Iterable[Change]) -> None:

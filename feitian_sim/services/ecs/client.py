@@ -1,8 +1,8 @@
 """InstanceClient, the interface of ECS for other packages: operations on instances, disks and snapshots.
 
 They are SimPy generators: ``name = yield from client.run(flavour="g-large")``. They raise :class:`EcsError` with a
-``code`` of the real service (:mod:`.errors`). Each request is repeated until a master answers it or its time is over;
-one that makes something has a token, so it makes that once. Each operation ends with an ``ecs.operation`` fact.
+``code`` of the real service (:mod:`.errors`). Each request is retried until a master answers or its deadline passes;
+requests that create something carry an idempotency token. Each operation ends with an ``ecs.operation`` fact.
 """
 
 from __future__ import annotations
@@ -30,7 +30,7 @@ from feitian_sim.services.ecs.facts import (
 from feitian_sim.services.ecs.placement import PlacementGroup
 from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
-#: A live migration takes as long as the memory needs.
+#: Deadline of a live migration, whose duration depends on the memory size.
 _MOVE_NS = 1800 * SECOND
 _RETRY_NS = SECOND // 4
 
@@ -76,10 +76,10 @@ class InstanceClient:
         waits: bool = True,
         token: str = "",
     ) -> Generator[Any, Any, str]:
-        """Make an instance and start it; returns its id when its program runs, or at once unless it ``waits``.
+        """Create and start an instance; returns its id when its program runs, or immediately unless ``waits``.
 
-        ``token``: whoever asks again with the same one gets the same instance. See :class:`~.messages.RunInstance` for
-        the other options.
+        ``token``: idempotency token; a retry with the same token gets the same instance. See
+        :class:`~.messages.RunInstance` for the other options.
         """
         request = m.RunInstance(
             token or self._token(),
@@ -129,18 +129,18 @@ class InstanceClient:
             yield from self.ask(m.Describe(self.user, instance, state))
 
     def resize(self, instance: str, flavour: str) -> Steps:
-        """Give a stopped instance another flavour."""
+        """Change the flavour of a stopped instance."""
         yield from self._operation("resize", self.ask(m.ResizeInstance(self.user, instance, flavour)))
 
     def migrate(self, instance: str, host: str = "") -> Generator[Any, Any, str]:
-        """Move a running instance to a host, or to any other one; returns where it runs then."""
+        """Migrate a running instance to the given host, or to any other; returns the new host."""
         request = m.MigrateInstance(self.user, instance, host)
         moved = yield from self._operation("migrate", self.ask(request, _MOVE_NS))
         name: str = moved.host
         return name
 
     def describe(self, name: str, until: str = "") -> Generator[Any, Any, tuple[Instance | Disk | Snapshot | None, str]]:
-        """The record and the state of an instance, a disk or a snapshot; ``until``: as soon as it has this state."""
+        """The record and state of an instance, a disk or a snapshot; ``until``: wait for this state first."""
         found: m.Described = yield from self.ask(m.Describe(self.user, name, until))
         return found.found, found.state
 
@@ -192,7 +192,7 @@ class InstanceClient:
         return f"{self.name}-{self._tokens}"
 
     def ask(self, message: object, deadline_ns: int = 0) -> Steps:
-        """Ask the master until it answers. Raises :class:`EcsError`."""
+        """Send a request to the master and retry until it answers. Raises :class:`EcsError`."""
         ended, until_ns = CallEvent(self._sim), self._sim.now + (deadline_ns or self._config.deadline)
         self._try(message, until_ns, ended)
         answer = yield ended
@@ -215,7 +215,7 @@ class InstanceClient:
             self._endpoint.owner.call_later(_RETRY_NS, self._try, message, until_ns, ended)
 
     def _operation(self, op: str, steps: Steps) -> Steps:
-        """Carry an operation out, and publish its outcome."""
+        """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         number = unfinished.begin(start_ns, Operation.kind, op if self.load else f"internal {op}", self.load or self.name)
         self._sim.trace(OperationBegan, self.name, op)

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from feitian_sim.runtime.service_error import ServiceError
 
-#: No host has room for the instance, or none can ever bear its flavour.
+#: No host has room for the instance, or its flavour is too large for any host.
 NO_STOCK = "OperationDenied.NoStock"
 NO_FLAVOUR = "InvalidInstanceType.NotFound"
 NO_IMAGE = "InvalidImageId.NotFound"
@@ -24,10 +24,10 @@ DISK_STATUS = "IncorrectDiskStatus"
 SAME_HOST = "InvalidParameter.SameHost"
 PARAMETER = "InvalidParameter"
 FORBIDDEN = "Forbidden.RAM"
-#: No master has answered in time. Whether the request was carried out is not known.
+#: No master answered in time. Whether the request was executed is unknown.
 TIMEOUT = "RequestTimeout"
 
-#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+#: The codes that servers return. Clients generate the others, also for a call that the guard denies.
 SERVER_ERRORS = (
     NO_STOCK, NO_FLAVOUR, NO_IMAGE, NO_INSTANCE, NO_DISK, NO_SNAPSHOT, NO_HOST, QUOTA, DISK_SIZE, INSTANCE_STATUS,
     DISK_STATUS, SAME_HOST, PARAMETER,

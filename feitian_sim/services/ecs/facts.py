@@ -20,7 +20,7 @@ class InstancePlaced(Fact):
 
 @fact("ecs.refused")
 class RequestRefused(Fact):
-    """The master has refused a request. ``code``: as in :mod:`.errors`."""
+    """The master rejected a request. ``code``: as in :mod:`.errors`."""
 
     request: str
     code: str
@@ -29,7 +29,7 @@ class RequestRefused(Fact):
 
 @fact("ecs.instance_running")
 class InstanceRunning(Fact):
-    """The program of an instance runs. ``start_ns``: when the host was told to boot it."""
+    """The program of an instance is running. ``start_ns``: when the host received the boot command."""
 
     instance: str
     boot: int
@@ -50,7 +50,10 @@ class InstanceDown(Fact):
 
 @fact("ecs.instance_recovered")
 class InstanceRecovered(Fact):
-    """An instance runs again that had ended and was to run. ``start_ns``: when it ended, as far as anybody knew."""
+    """An instance that went down while it should run is running again.
+
+    ``start_ns``: when it went down, as far as is known.
+    """
 
     instance: str
     boot: int
@@ -67,7 +70,7 @@ class InstanceDeleted(Fact):
 
 @fact("ecs.host_lost", due_to="no ecs.heartbeat from {item.host}")
 class HostLost(Fact):
-    """The master counts a host as dead. ``instances``: those that ran there."""
+    """The master declared a host dead. ``instances``: the number that ran there."""
 
     host: str
     instances: int
@@ -111,8 +114,10 @@ class SnapshotReady(Fact):
 
 @fact("ecs.disk_compared")
 class DiskCompared(Fact):
-    """An instance of the program ``load`` has booted again, and has read all ``blocks`` that it had flushed to its system
-    disk. ``lost``: those that were not there as they had been."""
+    """An instance of the program ``load`` rebooted and read back the data that it had flushed.
+
+    ``blocks``: the flushed blocks of its system disk. ``lost``: those that were missing or changed.
+    """
 
     instance: str
     boot: int
@@ -133,10 +138,10 @@ class Operation(Fact):
 
 @fact("ecs.sampled", canonical=False)
 class HostsSampled(Fact):
-    """The hosts after each change and at each sample: how many there are, their capacity, and what of it is sold.
+    """The hosts after each change and at each sample: their number, their capacity, and how much is sold.
 
-    ``cores`` are virtual processors, with oversubscription. ``stranded``: what is free on hosts where the next instance
-    would find no room, on average over the sizes that were asked for.
+    ``cores`` are vCPUs, with oversubscription. ``stranded``: free capacity on hosts where the next instance would not
+    fit, averaged over the requested sizes.
     """
 
     hosts: int
@@ -148,9 +153,9 @@ class HostsSampled(Fact):
     sold_memory_bytes: int
     stranded_cores: int
     stranded_memory_bytes: int
-    #: Instances of the rack that has most of them: what its loss would take down.
+    #: Instances in the fullest rack: the blast radius of a rack failure.
     largest_rack: int
-    #: Instances that are to run, and for which no host has room.
+    #: Pending instances: they should run, but no host has room.
     waiting: int
 
 
@@ -196,7 +201,7 @@ class HostReachability(Fact):
 
 @fact("ecs.boot_began", canonical=False, detail=True)
 class BootBegan(Fact):
-    """A host runs an instance from now on: it takes processor time, or may write to its disks."""
+    """A host starts running an instance, which can now use CPU time and write to its disks."""
 
     instance: str
     boot: int
@@ -219,7 +224,7 @@ class BootEnded(Fact):
 
 @fact("ecs.instance_recorded", canonical=False, detail=True)
 class InstanceRecorded(Fact):
-    """The master's log has an instance with this boot and this host, and keeps it."""
+    """The master's log has durably recorded an instance with this boot and this host."""
 
     instance: str
     boot: int
@@ -228,8 +233,11 @@ class InstanceRecorded(Fact):
 
 @fact("ecs.disk_failed", canonical=False, detail=True)
 class DiskFailed(Fact):
-    """An instance cannot use one of its disks any more. ``code``: why Pangu refuses it, as ``fenced`` when another one
-    has opened the disk; empty when Pangu does not answer."""
+    """An instance can no longer use one of its disks.
+
+    ``code``: Pangu's error code, such as ``fenced`` when another host has opened the disk; empty when Pangu does not
+    answer.
+    """
 
     instance: str
     boot: int
@@ -240,7 +248,7 @@ class DiskFailed(Fact):
 
 @fact("ecs.host_opened", canonical=False, detail=True)
 class HostOpened(Fact):
-    """A host offers so many virtual processors and so much memory to instances; 0 when it has ceased to be one."""
+    """The vCPUs and memory that a host offers to instances; 0 when it is no longer a host."""
 
     host: str
     cores: int
@@ -249,7 +257,7 @@ class HostOpened(Fact):
 
 @fact("ecs.operation_began", canonical=False, detail=True)
 class OperationBegan(Fact):
-    """A client begins a request; :class:`Operation` is its end."""
+    """A client starts a request; :class:`Operation` reports its end."""
 
     client: str
     op: str
@@ -265,7 +273,7 @@ class InstanceWanted(Fact):
 
 @fact("ecs.snapshot_taken", canonical=False, detail=True)
 class SnapshotTaken(Fact):
-    """A client's snapshot is ready, which it asked for at ``start_ns``."""
+    """A snapshot that a client requested at ``start_ns`` is ready."""
 
     snapshot: str
     disk: str
@@ -285,7 +293,7 @@ class DiskMade(Fact):
 
 @fact("ecs.disk_opened", canonical=False, detail=True)
 class DiskOpened(Fact):
-    """A program begins to use a disk."""
+    """A program starts to use a disk."""
 
     holder: str
     path: str
@@ -334,9 +342,9 @@ class DiskRead(Fact):
 
 @fact("ecs.host_told", canonical=False)
 class HostTold(Fact):
-    """At the end: the instances that have a place on a host, in the books of the active master.
+    """At the end of the run: the instances allocated on a host, according to the active master.
 
-    Their ids are separated by spaces. ``needed``: those that are to be there, or are on their way there.
+    Their ids are separated by spaces. ``needed``: those that should run there or are migrating there.
     """
 
     host: str

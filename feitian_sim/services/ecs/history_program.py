@@ -1,7 +1,7 @@
-"""Program for checkers: it uses every disk of its instance, and publishes what it reads and writes.
+"""Program for checkers: it uses every disk of its instance, and emits a history of its reads and writes.
 
 It reads a disk as soon as it is attached, and after each boot. Then it reads, writes and flushes a few blocks, one after
-the other, and computes in between. Every value is written once, so a read tells which write it has found.
+the other, and computes in between. Every value is written once, so a read identifies the write that it observed.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.programs import IdleProgram
 
 #: Runs of blocks that it uses: (first, count). With chunks of 1 MiB the second run is in two files of Pangu.
 _RUNS = ((0, 3), (255, 2))
-#: Interval at which it looks for new disks.
+#: Interval at which it polls for new disks.
 _LOOK_NS = 50 * MILLISECOND
 #: Longest computation between two operations.
 _THINK_NS = 150 * MILLISECOND
@@ -30,7 +30,7 @@ class HistoryProgram(IdleProgram):
         self.is_live = is_live
 
     def begin(self, instance: Any) -> None:
-        """Begin to use the disks."""
+        """Start to use the disks."""
         # Some pages are always dirty, so that a migration has more than one round.
         instance.memory.write_steadily(instance.memory.size_bytes // 4, instance.memory.size_bytes // 8)
         instance.owner.process(self._look(instance))

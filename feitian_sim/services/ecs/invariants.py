@@ -1,7 +1,7 @@
-"""Invariants of instances of ECS: where they run, what is on their disks, and that they run again after faults.
+"""Invariants of instances of ECS: where they run, what is on their disks, and that they recover from faults.
 
-They are judged by what hosts begin and end, by what programs in instances read and write, and by what users ask for. The
-master is never asked.
+They are evaluated from the boots that hosts start and end, the reads and writes of programs in instances, and the
+requests of users. The master is never queried.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _REMEDY = "add a load of kind ecs-instances whose instances use their disks"
 
 _ECS = ("ecs",)
 _LOADS = ("ecs-instances",)
-#: Facts of a program that uses a disk: while they come, the instance runs.
+#: Facts of a program that uses a disk; they show that the instance is running.
 _ACTIVE = ("ecs.disk_opened", "ecs.disk_written", "ecs.disk_flushed", "ecs.disk_read")
 _NEVER = 1 << 62
 #: Codes of Pangu for a file that another client has opened, or deleted.
@@ -57,7 +57,7 @@ def _instance_of(holder: str) -> str:
 class OneBootRuns(Invariant):
     """EC1: one running boot per instance.
 
-    A host whose process is paused runs nothing. It must end its instances when it goes on, before they do anything.
+    A host whose process is paused runs nothing. When it resumes, it must stop its instances before they do anything.
     """
 
     id = "EC1"
@@ -76,7 +76,7 @@ class OneBootRuns(Invariant):
 
     @property
     def running(self) -> list[Any]:
-        """The facts with which the boots began that run now."""
+        """The start facts of the boots that are running now."""
         return [boot for boot in self._there.values() if not self._pauses[boot.host]]
 
     @on("ecs.boot_began")
@@ -118,7 +118,7 @@ class OneBootRuns(Invariant):
 
 
 class OneHostWrites(Invariant):
-    """EC2: judged by the writes of programs, and by those of hosts to the files of disks."""
+    """EC2: checked against the writes of programs, and of hosts to the files of disks."""
 
     id = "EC2"
     name = "ecs.one-disk-writer"
@@ -149,7 +149,7 @@ class OneHostWrites(Invariant):
 
 
 class HostsHoldWhatFits(Invariant):
-    """EC3: judged by the boots that run."""
+    """EC3: checked against the running boots."""
 
     id = "EC3"
     name = "ecs.no-overcommit"
@@ -207,7 +207,7 @@ class DisksAreAsWritten(BlocksAreAsWritten):
         self._copies: dict[str, None] = {}
 
     def hears(self) -> Any:
-        """The same facts, of programs in place of clients of Pangu."""
+        """Subscribe to the same facts, from programs instead of clients of Pangu."""
         return {kind.replace("pangu.blocks", "ecs.disk"): hear for kind, hear in super().hears().items()}
 
     @on("ecs.disk_made")
@@ -218,7 +218,7 @@ class DisksAreAsWritten(BlocksAreAsWritten):
     @on("pangu.blocks_read")
     def _read(self, now_ns: int, fact: pangu_trace_facts.BlocksRead) -> None:
         if fact.path in self._copies:
-            # EC5 judges what it has at first. From then on it is a disk as any other.
+            # EC5 checks its initial content. After that it is an ordinary disk.
             blocks = self.files[fact.path].blocks
             for place, value in enumerate(fact.contents.split(), fact.first):
                 blocks.setdefault(place, [Write(value, 0, 0)])
@@ -238,7 +238,7 @@ class _Version:
 
 @dataclass(slots=True)
 class _Copy:
-    """A disk that was made from a snapshot, and when the snapshot may have been taken, by what was read so far."""
+    """A disk made from a snapshot, with the bounds on the snapshot's time that the reads so far imply."""
 
     source: str
     after_ns: int
@@ -247,7 +247,7 @@ class _Copy:
 
 
 class SnapshotsAreOfOneInstant(Invariant):
-    """EC5: judged by the first read of each block of a disk that was made from a snapshot."""
+    """EC5: checked against the first read of each block of a disk that was made from a snapshot."""
 
     id = "EC5"
     name = "ecs.point-in-time-snapshots"
@@ -318,12 +318,12 @@ class SnapshotsAreOfOneInstant(Invariant):
             self.broken(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")
 
     def _certain_ns(self, version: _Version) -> int:
-        """From when on a write has certainly replaced those before it, also after a crash."""
+        """The time from which a write has certainly replaced earlier ones, even after a crash."""
         return version.acknowledged_ns if version.acknowledged_ns > self._crash_ns else version.flushed_ns
 
 
 class InstancesInTime(Invariant):
-    """What must happen to instances within a bound, once the core is healed."""
+    """Base of the liveness invariants of instances, with a time bound after the core is healed."""
 
     needs = _LOADS
     when: ClassVar[When] = "liveness"
@@ -337,7 +337,7 @@ class InstancesInTime(Invariant):
 
 
 class InstancesRunAgain(InstancesInTime):
-    """EC6: judged by what the programs of instances do. One that has never published anything is not judged."""
+    """EC6: checked against the activity of programs. Instances that never emitted a fact are skipped."""
 
     id = "EC6"
     name = "ecs.instances-recover"
@@ -346,7 +346,7 @@ class InstancesRunAgain(InstancesInTime):
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
         super().__init__(config, recoverable)
-        # Instances that are to run, and when each was asked for or did anything last.
+        # Instances that should run, and when each was requested or last active.
         self._wanted: dict[str, int] = {}
         self._heard: dict[str, None] = {}
 
@@ -368,12 +368,12 @@ class InstancesRunAgain(InstancesInTime):
             self._wanted[instance] = now_ns
 
     def settled(self, now_ns: int) -> bool:
-        """All have done something since the core was healed, and a moment ago."""
+        """Whether all instances were active recently, and after the core was healed."""
         times = [last_ns for instance, last_ns in self._wanted.items() if instance in self._heard]
         return all(now_ns - last_ns < self._bound_ns // 8 and last_ns > self._healed_ns for last_ns in times)
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the instances that are to run."""
+        """Check the instances that should run."""
         for instance, last_ns in self._wanted.items():
             silent_ns = now_ns - max(last_ns, self._healed_ns)
             is_late = instance in self._heard and silent_ns >= self._bound_ns
@@ -382,7 +382,7 @@ class InstancesRunAgain(InstancesInTime):
 
 
 class InstanceRequestsEnd(InstancesInTime):
-    """EC7: judged by the clients of ECS."""
+    """EC7: checked at the clients of ECS."""
 
     id = "EC7"
     name = "ecs.requests-finish"
@@ -411,15 +411,15 @@ class InstanceRequestsEnd(InstancesInTime):
             self.broken(now_ns, f"{fact.op} of {fact.client}, begun in a healthy core, was not answered in time")
 
     def settled(self, now_ns: int) -> bool:
-        """None is open that began before the core was healed."""
+        """Whether no request is still open that started before the core was healed."""
         return next(self._late(now_ns, 0), None) is None
 
     def _late(self, now_ns: int, bound_ns: int) -> Iterator[tuple[str, str, int]]:
-        """Open requests that have had more than the bound in a healthy core."""
+        """Open requests that have waited longer than the bound in a healthy core."""
         return (key for key in self._open if key[2] < now_ns - bound_ns and self._healed_ns <= now_ns - bound_ns)
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the requests that are open."""
+        """Check the open requests."""
         for client, op, start_ns in self._late(now_ns, self._bound_ns):
             if not self._recoverable.why_not():
                 waited_s = (now_ns - max(start_ns, self._healed_ns)) / 1e9
@@ -427,7 +427,7 @@ class InstanceRequestsEnd(InstancesInTime):
 
 
 class PlacesAreGivenBack(Invariant):
-    """EC8: judged by the books of the active master."""
+    """EC8: checked against the allocations of the active master."""
 
     id = "EC8"
     name = "ecs.no-allocation-leaks"
@@ -445,7 +445,7 @@ class PlacesAreGivenBack(Invariant):
 
 
 class BootsAreInTheLog(Invariant):
-    """EC9: judged by what Pangu has acknowledged to the master. The next master knows nothing else."""
+    """EC9: checked against what Pangu has acknowledged to the master. The next master knows nothing else."""
 
     id = "EC9"
     name = "ecs.boots-match-log"
@@ -470,7 +470,7 @@ class BootsAreInTheLog(Invariant):
 
 
 class DisksStay(Invariant):
-    """EC10: judged by the refusals of Pangu. That it does not answer, or is full, is no fault of ECS."""
+    """EC10: checked against Pangu's error codes. An unresponsive or full Pangu is not a fault of ECS."""
 
     id = "EC10"
     name = "ecs.disks-in-use-protected"

@@ -1,4 +1,4 @@
-"""Checks of the section ``ecs``: there are as many hosts, images fit on disks, and hosts have room for what loads ask."""
+"""Lint checks of the section ``ecs``: enough machines for hosts, images fit on disks, instances fit on hosts."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def images_fit_on_disks(draft: LintContext) -> Iterator[Problem]:
 
 
 def instances_are_possible(draft: LintContext) -> Iterator[Problem]:
-    """The flavours and images that loads ask for are there, and a host can bear an instance of each flavour."""
+    """The flavours and images that loads request exist, and each flavour fits on a host."""
     ecs = draft.config(EcsConfig)
     if ecs is None or not draft.sound(("ecs",), ("cluster",)):
         return
@@ -91,7 +91,7 @@ def service_instances_fit_a_host(draft: LintContext) -> Iterator[Problem]:
 
 
 def instances_have_quota_and_room(draft: LintContext) -> Iterator[Problem]:
-    """Warning: ECS will reject instances that databases, applications or loads need, for lack of quota or of hosts."""
+    """Warning: quota or hosts are insufficient for the instances that databases, applications or loads need."""
     ecs = draft.config(EcsConfig)
     if ecs is None:
         return
@@ -142,7 +142,7 @@ def _only_packs_instances(_: EcsConfig, draft: LintContext) -> bool:
 
 
 def _host_size(draft: LintContext) -> tuple[int, int]:
-    """The virtual processors and the bytes of memory of a host."""
+    """The vCPUs and the bytes of memory of a host."""
     ecs = draft.config(EcsConfig)
     assert ecs is not None
     host = ecs.hosts.resources_in(draft.cluster).amounts()

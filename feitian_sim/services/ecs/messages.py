@@ -1,7 +1,7 @@
 """Messages of ECS. Each docstring names sender and receiver.
 
-A client names each request that makes something by a ``token``, as with the real service's ClientToken: a request that is
-repeated makes nothing twice, whichever master gets it.
+Each request that creates something has an idempotency ``token``, like the real service's ClientToken: a retry creates
+nothing twice, whichever master receives it.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from feitian_sim.services.ecs.records import Disk, Instance, Snapshot
 
 @record
 class Refused:
-    """Master to client: the request is refused; ``code`` as in :mod:`.errors`."""
+    """Master to client: the request is rejected; ``code`` as in :mod:`.errors`."""
 
     code: str
     text: str
@@ -25,10 +25,10 @@ class Refused:
 
 @record
 class RunInstance:
-    """Client to master: make an instance and start it. Answered by :class:`Created` as soon as it has a host.
+    """Client to master: create and start an instance. Answered by :class:`Created` as soon as it has a host.
 
     ``disks``: (size in bytes, snapshot or empty) of data disks, which get the devices ``vdb``, ``vdc`` and so on.
-    ``existing``: data disks that are there and free, behind those.
+    ``existing``: existing free data disks, attached after those.
     """
 
     token: str
@@ -48,14 +48,14 @@ class RunInstance:
 
 @record
 class Created:
-    """Master to client: the id of what was made, or was made before under the same token."""
+    """Master to client: the id of the resource created with this token, now or earlier."""
 
     id: str
 
 
 @record
 class Done:
-    """Master to client: it is done, or will be: what was asked for is in the master's log."""
+    """Master to client: the request is recorded in the master's log, and has been or will be executed."""
 
 
 @record
@@ -69,7 +69,7 @@ class ChangeInstance:
 
 @record
 class ResizeInstance:
-    """Client to master: give a stopped instance another flavour. Answered by :class:`Done`."""
+    """Client to master: change the flavour of a stopped instance. Answered by :class:`Done`."""
 
     user: str
     instance: str
@@ -154,8 +154,10 @@ class Described:
 
 @record
 class VacateHost:
-    """Operator to master: move all instances away from a host, and place no more there. Answered by :class:`Done` when it
-    is empty. ``is_back``: place instances there again."""
+    """Operator to master: drain a host, and place no more instances there.
+
+    Answered by :class:`Done` when it is empty. ``is_back``: place instances there again.
+    """
 
     host: str
     is_back: bool = False
@@ -166,9 +168,9 @@ class VacateHost:
 
 @record
 class HelloHost:
-    """Host to master: it is there, with its resources and the boots that run on it. Answered by :class:`Welcome`.
+    """Host to master: register, with its resources and running boots. Answered by :class:`Welcome`.
 
-    Without cores it is not a host at present: Fuxi has given its machine to others.
+    Without cores it is not a host at present: Fuxi has allocated its machine to others.
     """
 
     machine: str
@@ -188,8 +190,10 @@ class HelloHost:
 
 @record
 class Welcome:
-    """Master to host: it is registered. Only orders of this ``session`` are for it. ``epoch``: the master's; ``sent_ns``:
-    that of the message which is answered."""
+    """Master to host: the host is registered, and accepts only commands of this ``session``.
+
+    ``epoch``: the master's; ``sent_ns``: that of the message being answered.
+    """
 
     epoch: int
     session: int
@@ -198,7 +202,7 @@ class Welcome:
 
 @record
 class BeatHost:
-    """Host to master: it lives. Answered by :class:`Heard`."""
+    """Host to master: heartbeat. Answered by :class:`Heard`."""
 
     machine: str
     session: int
@@ -215,7 +219,7 @@ class Heard:
 
 @record
 class BootInstance:
-    """Master to host: run an instance. Sending it twice is the same as once."""
+    """Master to host: run an instance. Idempotent."""
 
     session: int
     instance: Instance
@@ -248,8 +252,10 @@ class SendInstance:
 
 @record
 class PlugDisk:
-    """Master to host: a running instance has this disk as a device from now on, or none. ``number`` grows with each
-    order of a session."""
+    """Master to host: set a device of a running instance to this disk, or to none.
+
+    ``number`` increases with each command of a session.
+    """
 
     session: int
     number: int
@@ -271,15 +277,17 @@ class CopyDisk:
 
 @record
 class Copied:
-    """Host to master: the layer is written, with so many bytes."""
+    """Host to master: the layer is written; ``size_bytes`` is its size."""
 
     size_bytes: int
 
 
 @record
 class DropFiles:
-    """Master to host: use a disk of an instance by its newest record. Files that this has no more are about to be
-    deleted."""
+    """Master to host: switch a disk of an instance to its newest record.
+
+    Files that the record no longer lists are about to be deleted.
+    """
 
     session: int
     instance: str
@@ -298,7 +306,7 @@ class InstanceBooted:
 
 @record
 class InstanceEnded:
-    """Host to master: an instance that was to run has ended, with the reason. Answered by :class:`Wanted`."""
+    """Host to master: an instance ended unexpectedly, with the reason. Answered by :class:`Wanted`."""
 
     machine: str
     instance: str
@@ -308,8 +316,10 @@ class InstanceEnded:
 
 @record
 class SwitchHost:
-    """Host to master: all memory of a paused instance is with the target, which is to be its host now. Answered by
-    :class:`RunsOn`."""
+    """Host to master: the target has all memory of a paused instance, and should become its host.
+
+    Answered by :class:`RunsOn`.
+    """
 
     instance: str
     boot: int
@@ -319,14 +329,14 @@ class SwitchHost:
 
 @record
 class Wanted:
-    """Master to host: whether this boot of the instance is to run there."""
+    """Master to host: whether this boot of the instance should run there."""
 
     is_wanted: bool
 
 
 @record
 class RunsOn:
-    """Master to host: where this boot of an instance is to go on; empty: nowhere."""
+    """Master to host: the host on which this boot of an instance resumes; empty for none."""
 
     host: str
 
@@ -336,7 +346,7 @@ class RunsOn:
 
 @record
 class TakeInstance:
-    """Source host to target host: go on with a paused instance. ``guest``: the instance as it runs."""
+    """Source host to target host: resume a paused instance. ``guest``: its running state."""
 
     source: str
     guest: Any
@@ -344,7 +354,7 @@ class TakeInstance:
 
 @record
 class Taken:
-    """Target host to source host: the instance is there, or was."""
+    """Target host to source host: the instance was received, now or earlier."""
 
 
 def refusals_in(answer: object) -> tuple[str, ...]:

@@ -1,4 +1,4 @@
-"""Metrics of ECS: refused requests, outages of instances, how full the hosts are, and live migrations."""
+"""Metrics of ECS: rejected requests, outages of instances, host utilisation, and live migrations."""
 
 from __future__ import annotations
 

@@ -18,7 +18,7 @@ from feitian_sim.services.ecs.master.server import Term
 from feitian_sim.services.ecs.placement.hosts import CPU, MEMORY
 from feitian_sim.services.ecs.ports import HOST_ROLE, MASTER_ROLE
 
-#: Number of machines, spread evenly over the cluster, that stand for it when reachability is checked.
+#: Number of machines, spread evenly over the cluster, that represent it when reachability is checked.
 _WITNESSES = 7
 
 
@@ -35,13 +35,13 @@ class ActiveMaster(ActiveLeader[Term]):
                 term.controller.look()
 
     def heard(self, server: str, at_ns: int) -> None:
-        """The last elided heartbeat of a host arrived at ``at_ns``."""
+        """Record that the last elided heartbeat of a host arrived at ``at_ns``."""
         term = self.term
         if term is not None:
             term.controller.roster.heard(server, at_ns)
 
     def tell_hosts(self, sim: Simulation, hosts: Iterable[EcsHost], config: HostsConfig) -> None:
-        """Publish for checkers which hosts the master knows: those that run, with the resources that they hold now."""
+        """Emit for checkers which running hosts the master knows with their current resources."""
         known = self.term.controller.roster.hosts if self.term is not None else {}
         registered, closed = [], []
         for host in hosts:
@@ -55,7 +55,7 @@ class ActiveMaster(ActiveLeader[Term]):
         sim.emit(WorkersStatus(HOST_ROLE, MASTER_ROLE, " ".join(registered), every_ns, timeout_ns, " ".join(closed)))
 
     def tell_places(self, sim: Simulation) -> None:
-        """Publish for checkers which places the master has given away."""
+        """Emit the master's allocations, for checkers."""
         if self.term is None or not sim.facts.wants(HostTold):
             return
         controller = self.term.controller
@@ -64,7 +64,7 @@ class ActiveMaster(ActiveLeader[Term]):
             sim.emit(HostTold(host, " ".join(placed), " ".join(needed)))
 
     def sample(self, sim: Simulation) -> None:
-        """Publish how full the hosts are."""
+        """Emit the utilisation of the hosts."""
         term = self.term
         if term is None or not sim.facts.wants(HostsSampled):
             return

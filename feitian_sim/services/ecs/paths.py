@@ -16,5 +16,5 @@ def disk_path(disk: str, number: int) -> str:
 
 
 def layer_path(name: str) -> str:
-    """The layer with what a snapshot has copied."""
+    """The layer with the blocks that a snapshot has copied."""
     return f"{FOLDER}layers/{name}"

@@ -1,9 +1,9 @@
 """Permissions of ECS: what a request needs, on the user's own part of the service, and on ports of instances.
 
 What belongs to a user is the resource ``ecs://cell/users/<user>/``. The hosts and their operator have
-``ecs://cell/hosts``. A *security group* is the resource ``ecs://cell/groups/<group>/<port>``: its
-permission ``read`` is that to reach a port of an instance in it. The port asks for it with every message, besides what
-the program behind it asks for; one capability must grant both.
+``ecs://cell/hosts``. A *security group* is the resource ``ecs://cell/groups/<group>/<port>``: ``read`` on it allows
+reaching that port of its instances. The port requires it for every message, in addition to what the program behind it
+requires; one capability must grant both.
 """
 
 from __future__ import annotations

@@ -8,7 +8,7 @@ MASTER_PORT = 7800
 HOST_PORT = 7810
 #: First port of clients.
 FIRST_CLIENT_PORT = 45_000
-#: First port of a host that leads to one of an instance.
+#: First host port that is mapped to a port of an instance.
 FIRST_GUEST_PORT = 5_000_000
 
 MASTER_ROLE = "ecs.master"

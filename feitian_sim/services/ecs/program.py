@@ -33,7 +33,7 @@ class BlockDevice(Protocol):
         ...
 
     def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Steps:
-        """Write whole blocks. ``values``: what each of them says; default: nothing that anyone reads."""
+        """Write whole blocks. ``values``: the content of each; by default a placeholder."""
         ...
 
     def preload(self, offset: int, length: int) -> Steps:
@@ -89,13 +89,13 @@ class RunningInstance(Protocol):
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
         """Compute for ``duration_ns`` of one core's time, then call ``then(*args)``.
 
-        At most as many computations run at once as the instance has virtual processors; the others wait. It takes longer
-        while the instances of the host want more cores than the host has.
+        At most one computation runs per vCPU; the others wait. It takes longer while the instances of the host demand
+        more cores than the host has.
         """
         ...
 
     def write_memory(self, size_bytes: int) -> None:
-        """So many bytes of its memory have been written: a live migration must send these pages again."""
+        """Mark ``size_bytes`` of its memory as dirty: a live migration must send these pages again."""
         ...
 
     def endpoint(self, port: int) -> Endpoint:

@@ -25,19 +25,19 @@ class IdleProgram:
 
 
 class LoadProgram(IdleProgram):
-    """Program that keeps processors busy, writes to memory and uses its disk, by its settings:
+    """Program that generates CPU, memory and disk load according to its settings.
 
-    ``cores`` that are busy all the time, or ``demand``: (nanoseconds after its boot, thousandths of cores from then on);
+    ``cores`` that are busy all the time, or ``demand``: (nanoseconds after its boot, millicores from then on);
     ``memory_write`` in bytes per second over ``working_set`` bytes; ``disk_writes`` per second, each of one block of the
-    system disk, flushed. When it boots again it looks for what it had flushed.
+    system disk, flushed. After a reboot it verifies the blocks that it had flushed.
     """
 
     def __init__(self) -> None:
-        # The blocks that each instance has flushed. No instance has this: it serves to compare.
+        # The blocks that each instance has flushed. Kept outside the instances, only for verification.
         self._flushed: dict[str, dict[int, bytes]] = {}
 
     def begin(self, instance: Any) -> None:
-        """Begin the load."""
+        """Start the load."""
         settings: Mapping[str, Any] = instance.settings or {}
         instance.cores.keep_busy(round(settings.get("cores", 0) * MILLICORES))
         if settings.get("demand"):

@@ -12,7 +12,7 @@ from feitian_sim.kernel import record
 #: Device name of the disk from which an instance boots.
 SYSTEM_DEVICE = "vda"
 
-#: What the master brings an instance to.
+#: The desired state of an instance.
 Goal = Literal["running", "stopped", "deleted"]
 
 
@@ -37,7 +37,7 @@ class Instance:
     #: The group whose instances are kept apart, as the fields of a :class:`~.placement.PlacementGroup`; empty for none.
     group: tuple[Any, ...] = ()
     security_group: str = "default"
-    #: The client's name for the request that made it: a repeated request makes no other one.
+    #: Idempotency token of the request that created it.
     token: str = ""
 
 

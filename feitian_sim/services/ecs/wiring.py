@@ -1,4 +1,4 @@
-"""Wiring of ECS: masters on different racks, a host process on every machine, and Fuxi, which says who is a host."""
+"""Wiring of ECS: masters on different racks, a host process on every machine, and Fuxi, which picks hosts."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ from feitian_sim.services.ecs.programs import IdleProgram, LoadProgram
 _USER = "ecs"
 _HOSTS = "ecs-hosts"
 _SCAN_NS = SECOND
-#: After this time loads begin with the hosts that are there.
+#: After this time, loads start with the hosts that are available.
 _GATHER_NS = 20 * SECOND
 
 
@@ -105,7 +105,7 @@ class EcsCell:
             host.process.on_start.append(partial(observer.check_reachability, host.machine))
         sim.final_probes.append(lambda: self.active_master.tell_places(sim))
         context.at_inspection.append(lambda: self.active_master.tell_hosts(sim, self.hosts.values(), config.hosts))
-        #: Called when instances can be made; None when they can.
+        #: Callbacks that wait until instances can be created; None once they can.
         self._waiting: list[Callable[[], object]] | None = []
         self._has_images = False
         self._workers_begun = 0
@@ -127,7 +127,7 @@ class EcsCell:
     # Hosts
 
     def _begin(self) -> None:
-        """Ask Fuxi for hosts, and put the images into Pangu."""
+        """Request hosts from Fuxi, and write the images to Pangu."""
         machine = self._context.datacenter.machines[0]
         owner = self._sim.owner("ecs.setup")
         self._count = self.config.hosts.count or len(self.hosts)
@@ -169,7 +169,7 @@ class EcsCell:
         self._sim.call_later(_GATHER_NS, self._look_if_ready, 1)
 
     def _look_if_ready(self, needed: int = 0) -> None:
-        """Let those begin that wait, when the images and the hosts are there."""
+        """Run the waiting callbacks once the images and the hosts are ready."""
         needed = needed or self._count
         if self._waiting is None or not self._has_images or self._workers_begun < needed:
             return
@@ -189,7 +189,7 @@ class EcsCell:
         call = partial(finder.call, VacateHost(machine, is_back), 2 * self.config.hosts.vacate_within)
         send_until_answered(operator.owner, call, SECOND, lambda _: done())
 
-    # For others
+    # Interface for other packages
 
     def when_ready(self, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as instances can be made."""

@@ -40,7 +40,7 @@ class ProjectCatalogue:
         return self._names()
 
     def statistics(self, name: str) -> TableStatistics | None:
-        """Figures of a table."""
+        """Statistics of a table."""
         found = self._table(name)
         if found is None:
             return None

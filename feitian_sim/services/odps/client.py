@@ -1,7 +1,7 @@
 """OdpsClient, the interface of ODPS for other packages: it runs statements and reads their answers.
 
 ``answer = yield from client.run("SELECT ...")`` in a SimPy process. It raises :class:`OdpsError` with a ``code`` of the
-real service (:mod:`.errors`). A statement has a token, so it is carried out once, however often it is sent.
+real service (:mod:`.errors`). A statement has an idempotency token, so it is executed once, however often it is sent.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from feitian_sim.services.odps.rows import as_csv
 from feitian_sim.services.odps.sql.types import arrow_type
 
 _RETRY_NS = SECOND // 4
-#: How long one question for the end of a query waits for an answer.
+#: Timeout of one long poll for the end of a query.
 _WATCH_NS = 300 * SECOND
 
 
@@ -69,7 +69,7 @@ class OdpsClient:
         self._tokens = 0
 
     def run(self, text: str, *, name: str = "", wants_rows: bool = True) -> Generator[Any, Any, Answer]:
-        """Run a statement and return its answer. ``wants_rows``: refuse it if the rows of its answer are not known.
+        """Run a statement and return its answer. ``wants_rows``: reject it if the rows of its answer are unknown.
 
         ``name``: the statement's name in facts.
         """
@@ -93,7 +93,7 @@ class OdpsClient:
         return answer
 
     def carry_out(self, request: m.RunStatement) -> Generator[Any, Any, Answer]:
-        """Send a statement, wait for its end and read its answer; publishes no fact. Raises :class:`OdpsError`."""
+        """Send a statement, wait for its end and read its answer; emits no fact. Raises :class:`OdpsError`."""
         said: m.StatementIs = yield from self.ask(request, self._deadline_ns)
         query = said.query
         if query is None:
@@ -133,7 +133,7 @@ class OdpsClient:
     # Requests
 
     def ask(self, message: object, deadline_ns: int, call_ns: int = 0) -> Steps:
-        """Ask the master until it answers. ``call_ns``: how long one call may wait. Raises :class:`OdpsError`."""
+        """Retry a request until the master answers. ``call_ns``: timeout of one call. Raises :class:`OdpsError`."""
         ended, until_ns = CallEvent(self._sim), self._sim.now + max(deadline_ns, call_ns)
         self._try(message, until_ns, ended)
         answer = yield ended

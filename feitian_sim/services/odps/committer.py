@@ -1,7 +1,7 @@
-"""The committer of a query: its JobMaster tells the master which files are the result, before the job ends.
+"""The committer of a query: its JobMaster reports the result files to the master before the job ends.
 
-A job may have written more files than those: an instance that failed or lost a race has left some. So only the files of
-committed attempts count. Their last bytes are read for the number of rows, as of any file with columns.
+A job may have written more files than those: attempts that failed or lost a race leave some behind. So only the files of
+committed attempts count. Their footers are read for the number of rows, as with any columnar file.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """The compiler of the master: a statement's text becomes a statement of a project, and a query becomes stages.
 
-What was compiled once is used again for the same text, as long as the tables that it reads are the same. That saves time
-of the computer that simulates; the simulated master computes each time.
+Compiled statements are cached by text, as long as the tables that they read are unchanged. That saves wall-clock time
+only; the simulated master spends the compile time on every statement.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.services.odps.sql.stages import QueryPlan, TableInput
 from feitian_sim.services.odps.stored_table import StoredTable
 from feitian_sim.services.odps.warehouse import Warehouse
 
-#: Most texts whose result is kept.
+#: Maximum number of cached statements.
 _MOST = 2000
 
 

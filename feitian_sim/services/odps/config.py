@@ -66,7 +66,7 @@ class ColumnStatisticsConfig(StrictModel):
 
 
 class TableConfig(StrictModel):
-    """Table that is there from the beginning: the rows of a file, or statistics alone."""
+    """Table that exists from the start: the rows of a file, or statistics alone."""
 
     name: str = Field(pattern=r"^[A-Za-z_][A-Za-z0-9_]*$", description="Its name.")
     project: str = Field(default=DEFAULT_PROJECT, description="Its project; default: default.")
@@ -116,7 +116,7 @@ class TableConfig(StrictModel):
 
 
 class CostConfig(StrictModel):
-    """What an instance of a stage computes, on one core."""
+    """CPU cost of an instance of a stage, on one core."""
 
     start: Duration = Field(
         default=written("470ms"),

@@ -18,16 +18,16 @@ DDL = "ODPS-0110061"
 RUNTIME = "ODPS-0121095"
 NO_PROJECT = "ODPS-0420111"
 FORBIDDEN = "ODPS-0130013"
-#: The project would have more in its tables than it may.
+#: The project would exceed its storage quota.
 QUOTA = "QuotaExceeded"
-#: An answer is asked for, and of some table only statistics are known. This exists only in a simulation.
+#: Result rows were requested, but only statistics are known of some table. This exists only in a simulation.
 NO_ROWS = "NoRows"
 #: The job of a query has failed for a reason that is not in the query.
 FAILED = "ODPS-0010000"
-#: No master has answered in time. Whether the statement was carried out is not known.
+#: No master answered in time. Whether the statement was executed is unknown.
 TIMEOUT = "RequestTimeout"
 
-#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+#: The codes that servers return. Clients generate the others, also for a call that the guard denies.
 SERVER_ERRORS = (PARSE, SEMANTICS, NO_TABLE, DDL, RUNTIME, NO_PROJECT, QUOTA, NO_ROWS, FAILED)
 
 

@@ -85,7 +85,7 @@ class ProjectSampled(Fact):
 
 @fact("odps.table_told", canonical=False, detail=True)
 class TableTold(Fact):
-    """A table of the scenario is there, with all its rows, for checkers.
+    """An initial table of the scenario with all its rows, for checkers.
 
     ``columns``: as in CREATE TABLE; ``text``: the rows as a CSV file.
     """
@@ -113,7 +113,7 @@ class RowsRead(Fact):
 
 @fact("odps.files_committed", canonical=False, detail=True)
 class FilesCommitted(Fact):
-    """The files of a query count: for checkers. ``files``: paths, in order."""
+    """The files of a query are committed: for checkers. ``files``: paths, in order."""
 
     query: str
     files: str
@@ -121,7 +121,7 @@ class FilesCommitted(Fact):
 
 @fact("odps.quota_stands", canonical=False, detail=True)
 class QuotaStands(Fact):
-    """What a project has after a change, and may have: for checkers. ``most_bytes`` is -1 without a limit."""
+    """A project's usage after a change, and its quota: for checkers. ``most_bytes`` is -1 without a limit."""
 
     project: str
     running: int

@@ -1,6 +1,6 @@
 """Invariants of ODPS: answers, committed files, and quotas of projects.
 
-The answers are judged by a reference engine of their own: DuckDB runs the whole text of a query on the whole tables,
+Answers are checked against an independent reference engine: DuckDB runs the whole text of a query on the whole tables,
 translated by sqlglot alone.
 """
 
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 _REMEDY = "add a load of kind odps-queries whose statements run as jobs and write tables"
 
 _ODPS = ("odps",)
-#: States of tables that one answer is compared with, at most.
+#: Maximum number of table states that one answer is compared with.
 _STATES_MOST = 64
 #: Relative error of doubles: sums over parts are added in another order.
 _ERROR = 1e-9
@@ -83,7 +83,7 @@ def _same(said: list[str], right: tuple[Any, ...]) -> bool:
 
 
 class AnswersAreRight(Invariant):
-    """OD1: judged by the rows that clients have read."""
+    """OD1: checked against the rows that clients have read."""
 
     id = "OD1"
     name = "odps.correct-results"
@@ -107,7 +107,7 @@ class AnswersAreRight(Invariant):
 
     @on("odps.query_ended")
     def _ended(self, now_ns: int, fact: facts.QueryEnded) -> None:
-        """A statement that writes to a table has counted."""
+        """Apply a committed write statement to the reference tables."""
         from sqlglot import exp
 
         if fact.code or fact.query not in self._asked:
@@ -172,7 +172,7 @@ def _matches(said: list[list[str]], right: list[tuple[Any, ...]], *, is_ordered:
 
 
 class OneOutputCounts(Invariant):
-    """OD2: judged by the files that a query's result consists of."""
+    """OD2: checked against the files of each query's result."""
 
     id = "OD2"
     name = "odps.one-attempt-commits"
@@ -199,7 +199,7 @@ class OneOutputCounts(Invariant):
 
 
 class QuotasHold(Invariant):
-    """OD3: judged by what the master says of each project."""
+    """OD3: checked against the master's usage reports for each project."""
 
     id = "OD3"
     name = "odps.quota-limits"
@@ -219,7 +219,7 @@ class QuotasHold(Invariant):
 
 
 class StatementsEnd(Invariant):
-    """OD4: judged by the clients of ODPS."""
+    """OD4: checked at the clients of ODPS."""
 
     id = "OD4"
     name = "odps.statements-finish"
@@ -250,15 +250,15 @@ class StatementsEnd(Invariant):
             self.broken(now_ns, f"{fact.name}, sent in a healthy core, ended with {fact.error}")
 
     def settled(self, now_ns: int) -> bool:
-        """None is open that began before the core was healed."""
+        """Whether no statement is still open that started before the core was healed."""
         return not self._late(now_ns, 0)
 
     def _late(self, now_ns: int, bound_ns: int) -> list[str]:
-        """Open statements that have had more than the bound in a healthy core."""
+        """Open statements that have waited longer than the bound in a healthy core."""
         return [query for query, began_ns in self._open.items() if max(began_ns, self._healed_ns) <= now_ns - bound_ns]
 
     def at_end(self, now_ns: int) -> None:
-        """Judge the statements that are open."""
+        """Check the open statements."""
         for query in self._late(now_ns, self._bound_ns):
             if not self._recoverable.why_not():
                 waited_s = (now_ns - max(self._open[query], self._healed_ns)) / 1e9

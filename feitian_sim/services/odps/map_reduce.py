@@ -50,7 +50,7 @@ class Pairs:
     """Pairs of key and value, as the content of an output. See :class:`~feitian_sim.fuxi.job.data_program.Content`."""
 
     def __init__(self, pairs: Sequence[tuple[str, Any, Any]]) -> None:
-        #: The key as text, by which pairs are dealt out and sorted; the key; the value.
+        #: The key as text, by which pairs are partitioned and sorted; the key; the value.
         self.pairs = pairs
         self.size_bytes = sum(_PAIR_BYTES + len(text) + len(repr(value)) for text, _, value in pairs)
 

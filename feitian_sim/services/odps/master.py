@@ -1,6 +1,6 @@
-"""Server of the master of ODPS on its machine, through all its restarts.
+"""Server of the master of ODPS on its machine, across all its restarts.
 
-The elected one takes the record log over, reads it, goes on with the queries that have not ended, and serves.
+The elected master takes over the record log, reads it, resumes the unfinished queries, and serves.
 """
 
 from __future__ import annotations
@@ -86,7 +86,7 @@ class OdpsMaster(ElectedServer[Term]):
         handler(term, call)
 
     def ended(self, term: Term) -> None:
-        """Refuse the calls that wait. If this process leads again, clients see no new address that would end them."""
+        """Fail the pending calls. If this process leads again, clients see no new address that would end them."""
         term.warehouse.log.close()
         calls, self._calls = self._calls, deque()
         for call in calls:
@@ -97,7 +97,7 @@ class OdpsMaster(ElectedServer[Term]):
         return math.nan if self.term is None else self.term.queries.waiting
 
     def _run(self, term: Term, call: IncomingCall) -> None:
-        """Compile a statement, which takes a processor for a while, then carry it out."""
+        """Compile a statement, which takes CPU time, then execute it."""
 
         def compiled() -> None:
             if self.term is term:

@@ -8,7 +8,7 @@ from feitian_sim.services.odps.records import ColumnFigures, Partition, Query, T
 
 @record
 class Refused:
-    """Master to client: the request is refused; ``code`` as in :mod:`.errors`."""
+    """Master to client: the request is rejected; ``code`` as in :mod:`.errors`."""
 
     code: str
     text: str
@@ -16,10 +16,10 @@ class Refused:
 
 @record
 class RunStatement:
-    """Client to master: carry out one statement. Answered by :class:`StatementIs`.
+    """Client to master: execute one statement. Answered by :class:`StatementIs`.
 
-    ``token`` names the request: a statement that is sent again is carried out once. ``wants_rows``: whether the client
-    wants the rows of the answer, which is refused if they are not known.
+    ``token``: idempotency token; a statement that is sent again is executed once. ``wants_rows``: whether the client
+    wants the rows of the answer; the statement is rejected if they are unknown.
     """
 
     token: str
@@ -36,7 +36,7 @@ class RunStatement:
 
 @record
 class AskQuery:
-    """Client to master: what has become of a query? Answered by :class:`StatementIs` when it has ended."""
+    """Client to master: long poll for a query. Answered by :class:`StatementIs` when it has ended."""
 
     user: str
     project: str
@@ -84,7 +84,7 @@ class CommitQuery:
 
 @record
 class Committed:
-    """Master to JobMaster: the files count, or the reason why they cannot."""
+    """Master to JobMaster: the files are committed, or the reason why not."""
 
     why: str = ""
 

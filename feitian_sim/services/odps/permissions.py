@@ -15,7 +15,7 @@ def _project(message: Any) -> str:
 
 
 def _commits(message: Any) -> str:
-    """What only the jobs of queries do."""
+    """The resource for commits, which only the jobs of queries use."""
     return f"{CELL}projects/{message.project}/.commits"
 
 

@@ -1,7 +1,7 @@
 """Queries of one term of the master: each is compiled, waits for its project's quota, and runs as a job of Fuxi.
 
-A query is in the records before its client hears of it. A new master goes on with those that have not ended: submitting a
-job twice is the same as once, and a job ends only after its result is committed here.
+A query is recorded before its client gets a reply. After a failover the new master resumes the unfinished queries: job
+submission is idempotent, and a job ends only after its result is committed here.
 """
 
 from __future__ import annotations
@@ -67,7 +67,7 @@ class Queries:
             if query.state in ("waiting", "running"):
                 self._go_on(query)
             elif query.id in parts.ends:
-                # The master before may have gone between the write and its answer.
+                # The previous master may have died between the write and its acknowledgement.
                 self._tell_end(query)
 
     @property
@@ -85,7 +85,7 @@ class Queries:
         return len(self._waiting[project]), len(self._running[project])
 
     def _go_on(self, query: Query) -> None:
-        """Go on with a query of an earlier master."""
+        """Resume a query of an earlier master."""
         try:
             compiled = self._parts.compiler.compile(query.project, query.text, self._warehouse)
         except OdpsError as error:
@@ -96,10 +96,10 @@ class Queries:
         self._compiled[query.id] = compiled
         self._admit(query)
 
-    # Beginning
+    # Start
 
     def run(self, query: Query, compiled: Compiled, call: IncomingCall) -> None:
-        """Begin a query, and answer the call when that is in the records."""
+        """Start a query, and answer the call when it is recorded."""
         self._compiled[query.id] = compiled
         self._log.write((query,), lambda: self._answer(call, query.id))
         self._admit(query)
@@ -108,7 +108,7 @@ class Queries:
         call.reply(m.StatementIs(self._log.all(Query)[query]))
 
     def _admit(self, query: Query) -> None:
-        """Let a query run, or wait for others of its project."""
+        """Admission control: run a query, or queue it behind others of its project."""
         project = query.project
         if len(self._running[project]) >= self._parts.config.projects[project].queries:
             self._waiting[project].append(query.id)
@@ -164,7 +164,7 @@ class Queries:
         else:
             self._fail(query, errors.FAILED, str(answer))
 
-    # The end
+    # Completion
 
     def _job_ended(self, query: str, status: object) -> None:
         """The job has ended. If it has succeeded, its result has been committed before."""
@@ -187,7 +187,7 @@ class Queries:
             self._parts.ends[query.id] = rows
 
     def _tell_end(self, query: Query) -> None:
-        """Publish the end of a query, unless another master has done so."""
+        """Emit the end of a query, unless another master has done so."""
         rows, self._parts.ends[query.id] = self._parts.ends[query.id], None
         if rows is not None:
             self._sim.emit(QueryEnded(query.id, query.project, query.began_ns, query.code, rows))
@@ -219,7 +219,7 @@ class Queries:
     # The result
 
     def commit(self, call: IncomingCall) -> None:
-        """Let the files of a query count, or say why they cannot."""
+        """Commit the files of a query, or reply with the reason why not."""
         asked: m.CommitQuery = call.message
         query = self._log.all(Query).get(asked.query)
         if query is None or query.state == "failed":
@@ -256,7 +256,7 @@ class Queries:
             self._warehouse.change("insert", table, partitions, more=(finished,), then=durable)
 
     def _written(self, query: Query, compiled: Compiled, asked: m.CommitQuery) -> tuple[Table, list[Partition]]:
-        """The table as it is with what the query has written, and its partitions that change."""
+        """The table after the query's writes, and its changed partitions."""
         statement = compiled.statement
         name = statement.table if isinstance(statement, s.Insert) else _created(statement).schema.name
         stored = self._warehouse.find(query.project, name)

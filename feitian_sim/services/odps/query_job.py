@@ -20,8 +20,7 @@ from feitian_sim.services.odps.stored_table import StoredTable
 
 @dataclass(frozen=True, slots=True)
 class StageCost:
-    """What a stage is expected to cost: its instances, the bytes that they read, and the mean and the largest computing
-    time of an instance."""
+    """Expected cost of a stage: its instances, the bytes read, and the mean and maximum CPU time of an instance."""
 
     instances: int
     read_bytes: int

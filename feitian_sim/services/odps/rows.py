@@ -15,7 +15,7 @@ from feitian_sim.services.odps.records import ColumnFigures
 from feitian_sim.services.odps.sql.partition import split
 from feitian_sim.services.odps.sql.types import arrow_type
 
-#: Size of what a file or an output has beside its rows.
+#: Overhead of a file or an output, in addition to its rows.
 _HEAD_BYTES = 64
 #: Size of a value whose type has none of its own, and of the length of a text.
 _LENGTH_BYTES = 4
@@ -24,7 +24,7 @@ _TEXT_BYTES = 20.0
 
 
 class Rows:
-    """Rows with the keys by which a shuffle deals them out. See :class:`~feitian_sim.fuxi.job.data_program.Content`.
+    """Rows with the keys by which a shuffle partitions them. See :class:`~feitian_sim.fuxi.job.data_program.Content`.
 
     The size follows from the types and from the lengths of texts. So it does not depend on how a library stores them, nor
     on the last digit of a double.
@@ -99,7 +99,7 @@ def figures_of(table: pa.Table) -> tuple[ColumnFigures, ...]:
 
 
 def as_csv(table: pa.Table) -> str:
-    """Rows as a CSV file, with the names of the columns first. What has no value is empty."""
+    """Rows as a CSV file, with the names of the columns first. NULL is empty."""
     text = io.StringIO()
     writer = csv.writer(text, lineterminator="\n")
     writer.writerow(table.column_names)

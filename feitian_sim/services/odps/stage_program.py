@@ -31,12 +31,12 @@ Taken = Mapping[tuple[str, Pattern], Sequence[Any]]
 
 
 def pattern_of(stage: Stage, one: StageInput) -> Pattern:
-    """The pattern of the edge from an earlier stage. The only instance of a stage gets everything of all others."""
+    """The pattern of the edge from an earlier stage. A stage with a single instance receives all rows."""
     return "broadcast" if stage.single else one.exchange
 
 
 def compute_time_ns(costs: CostConfig, scanned_bytes: int, taken_bytes: int) -> int:
-    """Computing time of an instance that reads so many bytes of tables and of earlier stages."""
+    """CPU time of an instance that reads the given bytes of tables and of earlier stages."""
     return costs.start + int(costs.scan * scanned_bytes + costs.exchange * taken_bytes)
 
 
@@ -56,13 +56,15 @@ class Target:
     columns: tuple[tuple[str, str], ...]
     #: The partition's values as far as the statement gives them.
     fixed: tuple[str, ...] = ()
-    #: Names of the partition columns behind them, whose values are the last columns of the rows.
+    #: Names of the remaining partition columns, whose values are the last columns of the rows.
     dynamic: tuple[str, ...] = ()
 
 
 class SizedStage:
-    """Program of a stage that runs by size alone. ``width``: the share of a table's bytes that is in the columns that it
-    reads."""
+    """Program of a stage that runs by size alone.
+
+    ``width``: the share of a table's bytes that is in the columns that it reads.
+    """
 
     def __init__(self, stage: Stage, costs: CostConfig, width: float) -> None:
         self.stage = stage
@@ -70,7 +72,7 @@ class SizedStage:
         self._width = width
 
     def read_bytes(self, instance: InstanceSight) -> int:
-        """Bytes that it reads of its tables: files lie by columns."""
+        """Bytes that it reads of its tables, whose files are columnar."""
         return int(self._width * sum(split.length_bytes for split in instance.files))
 
     def compute_ns(self, instance: InstanceSight) -> int:
@@ -157,11 +159,11 @@ class DataStage(SizedStage):
         if not parts:
             columns = self._sources[one.stage].columns
             return pa.schema([(column.name, arrow_type(column.type)) for column in columns]).empty_table()
-        # An output without rows may have the type of nothing where the others have a real one.
+        # An empty output may have the null type where the others have a real one.
         return pa.concat_tables(parts, promote_options="permissive")
 
     def _written(self, compute_ns: int, table: pa.Table, target: Target) -> DataOutput:
-        """The rows as a table takes them: columns by their place, one file for each partition."""
+        """The rows in the target table's format: columns matched by position, one file for each partition."""
         own = len(target.columns)
         try:
             columns = [

@@ -37,7 +37,7 @@ class Statements:
         self._parts = parts
 
     def run(self, call: IncomingCall) -> None:
-        """Carry out a statement, or refuse it."""
+        """Execute a statement, or reject it."""
         asked: m.RunStatement = call.message
         if self._refuses_project(call):
             return
@@ -52,7 +52,7 @@ class Statements:
             call.reply(m.Refused(error.code, error.text))
 
     def _refuses_project(self, call: IncomingCall) -> bool:
-        """Refuse a request for a project that is not there; whether it is one."""
+        """Reject a request for an unknown project; returns whether it was rejected."""
         name, projects = call.message.project, self._parts.config.projects
         if name not in projects:
             call.reply(m.Refused(errors.NO_PROJECT, f"there is no project {name}; there are {', '.join(projects)}"))
@@ -89,7 +89,7 @@ class Statements:
         self._change(asked.project, statement, finished, lambda: call.reply(m.StatementIs(finished)))
 
     def _is_there(self, asked: m.RunStatement, statement: s.CreateTable, call: IncomingCall) -> bool:
-        """Whether a table that is to be made is there, which may be meant so."""
+        """Whether the table exists already. Raises an error unless the statement has IF NOT EXISTS."""
         name = statement.schema.name
         if self._warehouse.find(asked.project, name) is None:
             return False
@@ -98,7 +98,7 @@ class Statements:
         call.reply(m.StatementIs(None))
         return True
 
-    # Questions
+    # Read-only statements
 
     def _answer(self, project: str, compiled: Compiled) -> tuple[tuple[str, ...], tuple[tuple[str, ...], ...]] | None:
         """Names of the columns and the rows, for a statement that changes nothing; None for another one."""

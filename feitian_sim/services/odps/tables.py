@@ -1,4 +1,4 @@
-"""The tables that a scenario begins with: from CSV or Parquet files, or from statistics alone."""
+"""The initial tables of a scenario: from CSV or Parquet files, or from statistics alone."""
 
 from __future__ import annotations
 
@@ -121,7 +121,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
 
 
 def _nearest_type(kind: pa.DataType) -> pa.DataType:
-    """The type of the service for a type of a file. What has none, such as a time of day, becomes a text."""
+    """The service's type for a type of a file. Types without one, such as a time of day, become text."""
     if pa.types.is_dictionary(kind):
         return _nearest_type(kind.value_type)
     if pa.types.is_unsigned_integer(kind):
@@ -133,7 +133,7 @@ def _nearest_type(kind: pa.DataType) -> pa.DataType:
 
 
 def _files(rows: pa.Table, count: int) -> tuple[tuple[int, int, Rows | None], ...]:
-    """The rows in so many files, which follow each other."""
+    """The rows split into ``count`` consecutive files."""
     bounds = [rows.num_rows * number // count for number in range(count + 1)]
     parts = [Rows(rows.slice(first, end - first)) for first, end in pairwise(bounds)]
     return tuple((part.size_bytes, part.table.num_rows, part) for part in parts)

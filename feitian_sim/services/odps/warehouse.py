@@ -1,6 +1,6 @@
 """The tables of all projects in one term of the master, with their partitions, sizes and lifecycles.
 
-Every change is in the log before anybody is told of it. Files that no partition has any more are deleted after that.
+Every change is in the log before it is acknowledged. Files that no partition references any more are deleted after that.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ class Warehouse:
         stored = self._stored.get(table)
         return 0 if stored is None else stored.size_bytes
 
-    # Questions
+    # Lookups
 
     def find(self, project: str, name: str) -> StoredTable | None:
         """A table. The same object is returned until the table changes."""
@@ -82,8 +82,10 @@ class Warehouse:
         more: Sequence[Change] = (),
         then: Callable[[], object] = lambda: None,
     ) -> None:
-        """Change a table or make it: its record, and the partitions that are new or gone. ``more``: records that change
-        together with them. ``then()`` when all that is durable."""
+        """Create or change a table: its record, and the partitions that are added or removed.
+
+        ``more``: records that change together with them. ``then()`` when all that is durable.
+        """
         before = self._stored.get(table.id)
         there = {} if before is None else {one.id: one for one in before.partitions}
         old_files = {path for one in (*partitions, *gone) if one.id in there for path, _, _ in there[one.id].files}
@@ -135,7 +137,7 @@ class Warehouse:
             try:
                 yield from self._pangu.delete(path)
             except PanguError:
-                # It takes up room until somebody cleans up; no table has it.
+                # The file is orphaned: it takes up space until it is cleaned up.
                 continue
 
     # Lifecycles
@@ -144,7 +146,7 @@ class Warehouse:
         return [(one.changed_ns + stored.table.lifecycle_days * DAY, one) for one in stored.partitions]
 
     def _watch_lifecycles(self) -> None:
-        """Wake at the first end of a lifecycle, if there is any."""
+        """Set a timer for the earliest lifecycle expiry, if any."""
         due_ns = [at for one in self._stored.values() if one.table.lifecycle_days for at, _ in self._expires_ns(one)]
         if self._lifecycle is not None:
             self._lifecycle.cancel()
@@ -159,7 +161,7 @@ class Warehouse:
                 continue
             old = [one for at, one in self._expires_ns(stored) if at <= self._sim.now]
             if old and stored.table.partitioned_by:
-                # Of a partitioned table only the partitions go.
+                # In a partitioned table only the partitions expire.
                 self.change("lifecycle", stored.table, gone=old)
             elif old:
                 self.drop("lifecycle", stored.table)

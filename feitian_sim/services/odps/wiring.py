@@ -58,7 +58,7 @@ class OdpsCell:
         )
         self._clients = 0
         self._tables = [first_table(one, context.data_file) for one in config.tables]
-        #: Called when the tables are there; None when they are.
+        #: Callbacks that wait for the initial tables; None once these exist.
         self._waiting: list[Callable[[], object]] | None = []
         context.at_start.append(lambda: sim.process(self._load()))
         sim.probes.append(self._sample)
@@ -67,7 +67,7 @@ class OdpsCell:
     # The tables of the scenario
 
     def _load(self) -> Generator[Any, Any, None]:
-        """Write the first tables to Pangu, all at once, and tell the master of them."""
+        """Write the initial tables to Pangu concurrently, and register them with the master."""
         machine = self._context.datacenter.machines[0]
         written = [self._sim.process(self._write(machine, table, partitions)) for table, partitions in self._tables]
         yield self._sim.all_of(written)
@@ -105,7 +105,7 @@ class OdpsCell:
             else:
                 return
 
-    # For others
+    # Interface for other packages
 
     def when_ready(self, then: Callable[[], object]) -> None:
         """Call ``then`` as soon as the tables of the scenario are there."""
@@ -115,7 +115,7 @@ class OdpsCell:
             self._waiting.append(then)
 
     def has_rows(self, project: str) -> bool:
-        """Whether the rows of all first tables of a project are known."""
+        """Whether the rows of all initial tables of a project are known."""
         return all(table.has_rows for table, _ in self._tables if table.project == project)
 
     def client(self, machine: Machine, project: str, user: str, name: str, load: str = "") -> OdpsClient:

@@ -39,13 +39,13 @@ class Buckets:
             if error.code != CONDITION_FAILED:
                 raise
             if (yield from self._index.bucket(asked.bucket, fresh=True)).id == bucket_id:
-                # By an earlier try.
+                # An earlier attempt of this request created it.
                 return m.Done()
             raise OssError(BUCKET_ALREADY_EXISTS, f"bucket {asked.bucket} exists already") from None
         return m.Done()
 
     def delete(self, asked: m.DeleteBucket) -> Generator[Any, Any, m.Done]:
-        """Delete a bucket that is empty. It is closed first, so that nothing comes in while it is looked through."""
+        """Delete an empty bucket. It is closed first, so that nothing is written while it is scanned."""
         bucket = yield from self._index.bucket(asked.bucket, fresh=True)
         if (yield from self._index.is_empty(bucket)):
             closed_until_ns = self._sim.now + CLOSED_NS

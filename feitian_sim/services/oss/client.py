@@ -1,12 +1,13 @@
 """ObjectClient, the interface of the object store for other packages: operations on buckets and objects.
 
 They are SimPy generators: ``got = yield from client.get("photos", "2024/a.jpg")``. They raise :class:`OssError` with a
-``code`` of the real service (:mod:`.errors`). After a code of ``UNCERTAIN`` a write may have taken effect, or may
-do so later. Beneath them is :meth:`ObjectClient.request`, a callback for one request.
+``code`` of the real service (:mod:`.errors`). After a code of ``UNCERTAIN`` a write may have taken effect, or may do so
+later. Beneath them is :meth:`ObjectClient.request`, a callback for one request.
 
-A request goes to one of the servers, and again to another one if that dies. A write has a name in all its tries, by which
-the index does it only once.
-Objects above ``part`` go up and down in parts, several at once.
+A request goes to one of the servers, and is retried on another if that one dies. A write keeps its request id across
+retries, so the index applies it only once.
+
+Objects above ``part`` are uploaded and downloaded in parts, several at once.
 
 Each operation ends with an ``oss.operation`` fact.
 """
@@ -41,7 +42,7 @@ from feitian_sim.services.oss.object_rows import Versioning
 Done = Callable[[Any], object]
 
 SERVICE = "oss"
-#: They are not repeated, since they would be refused if they were done before.
+#: These requests are not retried, since a retry would be rejected if the first attempt succeeded.
 _ONCE = (m.DeleteBucket, m.AbortUpload)
 _CODES = {
     "denied": ACCESS_DENIED,
@@ -119,7 +120,7 @@ class ObjectClient:
         return answer
 
     def _operation(self, op: str, bucket: str, steps: Steps, size_bytes: int = 0) -> Steps:
-        """Carry an operation out, and publish its outcome."""
+        """Execute an operation and emit its outcome."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         number = unfinished.begin(start_ns, Operation.kind, op, self.load)
         try:
@@ -191,12 +192,12 @@ class ObjectClient:
             info: m.ObjectInfo = yield from self.ask(m.CompleteUpload(bucket, key, upload, tuple(named), conditions))
             return info
         except OssError:
-            # What is left of it, the service aborts in the end.
+            # If this abort fails, the service eventually aborts the upload itself.
             self.request(m.AbortUpload(bucket, key, upload), noop)
             raise
 
     def _in_parallel(self, messages: Sequence[object]) -> Generator[Any, Any, list[Any]]:
-        """The answers to requests, of which several are under way at once. Raises the first error."""
+        """The answers to requests, several of which are in flight at once. Raises the first error."""
         answers: list[Any] = [None] * len(messages)
         ended, waiting, left = CallEvent(self._sim), iter(enumerate(messages)), len(messages)
 
@@ -230,7 +231,7 @@ class ObjectClient:
         version: str = "",
         conditions: m.Conditions | None = None,
     ) -> Generator[Any, Any, m.ObjectGot]:
-        """Read an object, or its bytes from ``begin_bytes`` up to ``end_bytes``. A negative begin counts from the end."""
+        """Read an object, or its bytes from ``begin_bytes`` up to ``end_bytes``. A negative start counts from the end."""
         asked = m.GetObject(bucket, key, begin_bytes, end_bytes, version, conditions)
         got: m.ObjectGot = yield from self._operation("get", bucket, self._get(asked))
         return got
@@ -264,7 +265,7 @@ class ObjectClient:
     def head(
         self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, m.ObjectInfo]:
-        """What an object is, without its content."""
+        """The metadata of an object, without its content."""
         asked = m.HeadObject(bucket, key, version, conditions)
         info: m.ObjectInfo = yield from self._operation("head", bucket, self.ask(asked))
         return info
@@ -278,7 +279,7 @@ class ObjectClient:
         return info
 
     def delete(self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None) -> Steps:
-        """Delete an object, or one of its versions. One that is not there is no error."""
+        """Delete an object, or one of its versions. A missing object is not an error."""
         yield from self._operation("delete", bucket, self.ask(m.DeleteObject(bucket, key, version, conditions)))
 
     def delete_many(self, bucket: str, keys: Iterable[str]) -> Generator[Any, Any, tuple[str, ...]]:
@@ -290,10 +291,10 @@ class ObjectClient:
     def list(
         self, bucket: str, prefix: str = "", delimiter: str = "", after: str = "", most: int = 1000
     ) -> Generator[Any, Any, m.ObjectsListed]:
-        """One page of the objects whose names begin with ``prefix``, in the order of their names.
+        """One page of the objects whose names start with ``prefix``, sorted by name.
 
-        Names with the ``delimiter`` behind the prefix are shown as one common prefix. ``after``: the ``next`` of the page
-        before.
+        Names with the ``delimiter`` after the prefix are shown as one common prefix. ``after``: the ``next`` of the
+        previous page.
         """
         asked = m.ListObjects(bucket, prefix, delimiter, after, most)
         listed: m.ObjectsListed = yield from self._operation("list", bucket, self.ask(asked))
@@ -310,7 +311,7 @@ class ObjectClient:
     # Multipart uploads
 
     def initiate_upload(self, bucket: str, key: str) -> Generator[Any, Any, str]:
-        """Begin to upload an object in parts; returns the id of the upload."""
+        """Start a multipart upload; returns its id."""
         asked = m.InitiateUpload(bucket, key)
         initiated: m.UploadInitiated = yield from self._operation("initiate-upload", bucket, self.ask(asked))
         return initiated.upload
@@ -349,7 +350,7 @@ class ObjectClient:
         return listed.parts
 
     def list_uploads(self, bucket: str, prefix: str = "") -> Generator[Any, Any, tuple[m.UploadInfo, ...]]:
-        """The uploads under way."""
+        """The uploads in progress."""
         listed: m.UploadsListed = yield from self._operation(
             "list-uploads", bucket, self.ask(m.ListUploads(bucket, prefix))
         )

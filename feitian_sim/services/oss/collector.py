@@ -1,8 +1,8 @@
-"""Garbage collector: every server finishes what others have left, and rewrites shared files of which little is left.
+"""Garbage collector: every server finishes abandoned work, and compacts shared files with little live data.
 
-What is noted and old was begun by a server that has died or given up. Then the index says whether a file belongs to an
-object, and the objects say what is left of a shared file. If several servers look at the same time, no step does harm
-twice.
+An overdue note in the intent log belongs to a server that has died or given up. The index then shows whether a file
+belongs to an object, and how much of a shared file is live. Every step is idempotent, so several servers may collect at
+the same time.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from feitian_sim.services.oss.object_rows import ObjectRow, Piece, row_of
 from feitian_sim.services.oss.space import Space
 from feitian_sim.services.oss.uploads import Uploads
 
-#: A piece of an object with the key of its row and what it says.
+#: A live piece of an object, with the key of its row and its content.
 Living = tuple[RowKey, Piece, Content]
 #: Records that are looked up, and moved, at once.
 _AT_ONCE = 100
@@ -59,10 +59,10 @@ class Collector:
         space.rewrite = self.rewrite
 
     def work(self, first_ns: int) -> Steps:
-        """Look again and again for notes that are due."""
+        """Poll for notes that are due."""
         yield self._sim.timeout(first_ns)
         while True:
-            # What fails is found again by the next look.
+            # Work that fails is retried in the next pass.
             with suppress(SimulatedError):
                 yield from self._look()
             yield self._sim.timeout(self._config.collect_every)
@@ -74,7 +74,7 @@ class Collector:
                 self._sim.emit(LeftoverCollected(what))
 
     def _finish(self, what: str, key: RowKey, upload: str) -> Generator[Any, Any, bool]:
-        """Finish something; False if it is too early."""
+        """Finish the work of one note; False if it is too early."""
         if what == upload:
             return (yield from self._uploads.collect(key, upload))
         if file_in(what):
@@ -99,7 +99,7 @@ class Collector:
     # Shared files
 
     def _count_again(self, note: str) -> Generator[Any, Any, bool]:
-        """A server has died before it had written down what it had deleted in a shared file."""
+        """Recount a shared file: a server died before it had persisted its count of deleted bytes."""
         path = file_in(note)
         row: Any = yield from self._index.tables.get(FILES, (path,))
         if row is not None and not (row["size"] and (yield from self._notes.claim(path))):
@@ -111,7 +111,7 @@ class Collector:
         return True
 
     def _finish_shared(self, path: str) -> Steps:
-        """A server has died before it had closed a shared file, or while it rewrote it."""
+        """Recover a shared file: a server died before closing it, or while rewriting it."""
         yield from self._notes.write(path, NOBODY)
         try:
             if self._preloaded.file_size_bytes(path):
@@ -130,7 +130,7 @@ class Collector:
         yield from self._rewrite(path)
 
     def rewrite(self, path: str) -> Steps:
-        """Move what is left in a full shared file to others and delete it, unless another server is doing that."""
+        """Compact a full shared file: move its live data and delete it, unless another server is doing that."""
         if (yield from self._notes.claim(path)):
             yield from self._rewrite(path)
 
@@ -179,7 +179,7 @@ class Collector:
         return found
 
     def _move(self, key: RowKey, piece: Piece, content: Content) -> Steps:
-        """Write the bytes of a piece elsewhere, and have the index name that place."""
+        """Write the bytes of a piece elsewhere, and point the index to the new location."""
         written = yield from self._files.write(content, key)
 
         def moved(found: ObjectRow) -> ObjectRow:

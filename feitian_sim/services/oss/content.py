@@ -1,10 +1,10 @@
-"""Content of objects: runs of bytes that stand for what clients wrote.
+"""Content of objects: runs of bytes that represent what clients wrote.
 
-A client says of its bytes only that they are those of some source, such as ``photos-3#17``. What is stored, copied, cut
-and put together again is runs of such sources. So two contents are equal exactly when the bytes would be.
+A client describes its bytes only as those of some source, such as ``photos-3#17``. What is stored, copied, sliced and
+concatenated is runs of such sources. So two contents are equal exactly when the bytes would be.
 
-In files of Pangu a content is cut into blocks. Each is a record that says which runs it has, and what a read returns is
-decoded from the records that a replica has sent.
+In files of Pangu a content is cut into blocks. Each is a record that lists its runs, and what a read returns is decoded
+from the records that a replica has sent.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ def part_of(content: Content, begin_bytes: int, end_bytes: int) -> Content:
 
 
 def etag_of(content: Content) -> str:
-    """The entity tag of an object that was written at once. It stands for the MD5 of its bytes."""
+    """The entity tag of an object that was written in one request. It represents the MD5 of its bytes."""
     return _hash("".join([f"{run.source}\x1f{run.begin_bytes}\x1f{run.size_bytes}\x1e" for run in content]))
 
 
@@ -79,7 +79,7 @@ def _hash(text: str) -> str:
 
 
 def to_records(content: Content, block_bytes: int, note: Sequence[object] = ()) -> list[tuple[int, bytes]]:
-    """The records of a content: the size of each, and what it says. ``note``: what else each of them says."""
+    """The records of a content: the size and value of each. ``note``: extra fields stored in each record."""
     size_bytes = size_of(content)
     records = []
     for begin in range(0, size_bytes, block_bytes):

@@ -1,10 +1,10 @@
 """Data files: files of Pangu in which a server puts the bytes of objects, and from which it reads them.
 
 Small objects are records of a log file to which one server appends. When it is full or old the server closes it and
-begins another. Larger objects, and the parts of uploads, have a file each.
+starts another. Larger objects, and the parts of uploads, have a file each.
 
-A server that dies can leave files that no object has. So it notes a file before it makes it, and removes the note when
-the index names the file (:mod:`.notes`).
+A server that dies can leave orphaned files. So it notes a file in the intent log before creating it, and removes the note
+when the index references the file (:mod:`.notes`).
 """
 
 from __future__ import annotations
@@ -37,17 +37,17 @@ class SharedFile:
         self.writer = writer
         self.began_ns = began_ns
         self.size_bytes = 0
-        #: Bytes of records that the index will never name.
+        #: Bytes of records that the index will never reference.
         self.unused_bytes = 0
-        #: Records of which it is not known yet whether the index will name them.
+        #: Records of which it is not yet known whether the index will reference them.
         self.unsettled = 0
-        #: Is triggered when there are none, if a process waits for it.
+        #: Triggered when no record is unsettled, if a process waits for that.
         self.waiting: CallEvent | None = None
 
 
 @record
 class Written:
-    """Durable bytes that the index must name before ``until_ns``, or they are given up."""
+    """Durable bytes that the index must reference before ``until_ns``, or they are abandoned."""
 
     pieces: tuple[Piece, ...]
     until_ns: int
@@ -74,14 +74,14 @@ class DataFiles:
         self._pangu = pangu
         self._notes = notes
         self._space = space
-        # A shared file is closed after this time. The index gets nothing any more that was begun twice as long ago. So
-        # its last write has ended when the note of the file is due.
+        # A shared file is closed after this time. Writes that started twice as long ago are no longer sent to the index.
+        # So the last write has ended when the file's note is due.
         self._patience_ns = (config.space.collect_after - index_timeout_ns) // 2
         self._config = config
         self._name = name
         self._made = 0
         self._shared: SharedFile | None = None
-        # Is triggered when the shared file that is being made is there, or could not be made.
+        # Triggered when the creation of the next shared file has succeeded or failed.
         self._opening: CallEvent | None = None
 
     def _new_path(self, kind: str) -> str:
@@ -137,8 +137,10 @@ class DataFiles:
     def name(
         self, written: Written, naming: Callable[[], Generator[Any, Any, bool | None]]
     ) -> Generator[Any, Any, bool | None]:
-        """Carry out ``naming()``, which has the index name what was written and returns whether it does, or None if that
-        is not known."""
+        """Run ``naming()``, which adds the written bytes to the index.
+
+        It returns whether the index references them, or None if that is unknown.
+        """
         if self._sim.now >= written.until_ns:
             self._settle(written, is_named=False)
             raise OssError(INTERNAL_ERROR, "the request took too long")
@@ -148,7 +150,7 @@ class DataFiles:
             self._settle(written, is_named=False)
             raise
         except SimulatedError:
-            # The index may name it, or do so later: the collector finds out.
+            # The index may reference it, now or later: the collector finds out.
             self._settle(written, is_named=None)
             raise
         self._settle(written, is_named=is_named)
@@ -184,7 +186,7 @@ class DataFiles:
         return self._shared
 
     def _opened(self) -> None:
-        """Let the processes go on that wait for the next shared file: it is there, or could not be made."""
+        """Wake the processes that wait for the next shared file, whose creation has succeeded or failed."""
         opening, self._opening = self._opening, None
         assert opening is not None, "one was being made"
         opening.arrived(None)
@@ -196,7 +198,7 @@ class DataFiles:
             shared.waiting.arrived(None)
 
     def _close(self, shared: SharedFile) -> None:
-        """Append no more to a shared file; it is closed when the index names all that it will ever name of it."""
+        """Stop appending to a shared file; it is closed once all its records are settled."""
         if self._shared is shared:
             self._shared = None
             self._notes.run(self._seal(shared))

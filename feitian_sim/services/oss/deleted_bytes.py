@@ -1,8 +1,8 @@
-"""Count of deleted bytes in shared files: how much of each belongs to no object any more.
+"""Count of deleted bytes in shared files: how much of each is garbage.
 
-A server adds up what it deletes, and adds the sum to the file's row from time to time. Before it deletes the first bytes
-in a file it writes a note, and removes it when they are in the row. If the server dies in between, the collector finds
-the note, and looks through the file instead.
+A server accumulates the bytes that it deletes, and periodically adds the sum to the file's row. Before it deletes the
+first bytes in a file it writes a note, and removes it when they are in the row. If the server dies in between, the
+collector finds the note and scans the file instead.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class Count:
 
     def __init__(self, note: str, noted: CallEvent) -> None:
         self.size_bytes = 0
-        #: Changes of objects under way that may delete bytes in the file.
+        #: Object changes in progress that may delete bytes in the file.
         self.users = 0
         #: Whether everything is counted. If not, the note stays.
         self.is_certain = True
@@ -62,7 +62,7 @@ class DeletedBytes:
         self._is_waiting = False
 
     def expect(self, pieces: Iterable[Piece]) -> Generator[Any, Any, list[Count]]:
-        """Bytes may be deleted soon. The counts must be given to :meth:`settle` afterwards."""
+        """Prepare for a possible deletion of these pieces. Pass the counts to :meth:`settle` afterwards."""
         expected = []
         for file in dict.fromkeys([piece.file for piece in pieces if piece.shared]):
             count = self._counts.get(file)
@@ -98,13 +98,13 @@ class DeletedBytes:
             self._notes.later(self._every_ns, self._write_down)
 
     def add(self, pieces: Iterable[Piece]) -> None:
-        """These bytes are deleted."""
+        """Count these pieces as deleted."""
         for piece in pieces:
             if piece.shared:
                 self._counts[piece.file].size_bytes += piece.size_bytes
 
     def settle(self, counts: Iterable[Count], *, is_certain: bool = True) -> None:
-        """What was expected has happened or not; ``is_certain``: it is known which."""
+        """Release the counts of :meth:`expect`. ``is_certain``: whether the outcome of the change is known."""
         for count in counts:
             count.users -= 1
             count.is_certain &= is_certain

@@ -27,9 +27,9 @@ NO_SUCH_VERSION = "NoSuchVersion"
 #: The answer to If-None-Match, if the object is the one that the client has.
 NOT_MODIFIED = "NotModified"
 PRECONDITION_FAILED = "PreconditionFailed"
-#: The service could not carry the request out; a write may have taken effect.
+#: The service could not execute the request; a write may have taken effect.
 INTERNAL_ERROR = "InternalError"
-#: Another change of the same thing is under way: nothing was done.
+#: A conflicting change is in progress: nothing was done.
 OPERATION_ABORTED = "OperationAborted"
 #: The client got no answer: a write may have taken effect.
 REQUEST_TIMEOUT = "RequestTimeout"
@@ -39,7 +39,7 @@ SERVICE_UNAVAILABLE = "ServiceUnavailable"
 #: After these errors a write may have taken effect, or may do so later.
 UNCERTAIN = (INTERNAL_ERROR, REQUEST_TIMEOUT)
 
-#: The codes in answers of servers. Clients make the others, also for a call that the guard denies.
+#: The codes that servers return. Clients generate the others, also for a call that the guard denies.
 SERVER_ERRORS = (
     BUCKET_ALREADY_EXISTS, BUCKET_NOT_EMPTY, ENTITY_TOO_SMALL, INVALID_ARGUMENT, INVALID_BUCKET_NAME,
     INVALID_OBJECT_NAME, INVALID_PART, INVALID_PART_ORDER, INVALID_RANGE, METHOD_NOT_ALLOWED, NO_SUCH_BUCKET, NO_SUCH_KEY,

@@ -58,7 +58,7 @@ class FileRewritten(Fact):
 
 @fact("oss.collected")
 class LeftoverCollected(Fact):
-    """A server has finished what another one had begun and left: a file, or an upload."""
+    """A server has cleaned up a file or an upload that another one abandoned."""
 
     what: str
 

@@ -1,17 +1,13 @@
 """The index of OSS: its tables in OTS, as one server reads and writes them.
 
-========== =============================== ==========================================================================
-table      key                             a row is
-========== =============================== ==========================================================================
-buckets    name                            a bucket
-objects    path, in two columns            an object with its versions (:mod:`.object_rows`)
-uploads    path, id                        a multipart upload under way, with its parts
-files      file                            a shared file: its size when it is full, and how much of it was deleted
-unfinished file or upload                  something that a server has begun, and that others finish if it dies
-========== =============================== ==========================================================================
+- buckets, by name: a bucket
+- objects, by path in two columns: an object with its versions (:mod:`.object_rows`)
+- uploads, by path and id: a multipart upload in progress, with its parts
+- files, by file: a shared file, its size when it is full, and how much of it was deleted
+- unfinished, by file or upload: work that a server has started, and that others finish if it dies
 
-A server goes by what it knows of a bucket for a short time (``remember_buckets``). So a change of a bucket takes effect
-everywhere after this time, and is answered then. A write that took longer looks at the bucket again.
+A server caches a bucket for a short time (``remember_buckets``). So a change of a bucket takes effect everywhere after
+this time, and is acknowledged then. A write that took longer checks the bucket again.
 """
 
 from __future__ import annotations
@@ -44,7 +40,7 @@ TABLES: Mapping[str, Mapping[str, KeyType]] = MappingProxyType(
         UNFINISHED: {"what": "string"},
     }
 )
-#: While a bucket is being deleted nothing is written to it, for so long at most.
+#: Maximum time for which a bucket that is being deleted is closed to writes.
 CLOSED_NS = 2 * MINUTE
 
 
@@ -63,8 +59,11 @@ class Bucket:
 
 @record
 class Change:
-    """A change of an object. ``is_own``: it was made as it is here; else another server may have made it, or it was
-    overwritten already."""
+    """A change of an object.
+
+    ``is_own``: it was applied exactly as given here; otherwise another server may have applied it, or it was overwritten
+    already.
+    """
 
     before: ObjectRow
     after: ObjectRow
@@ -72,7 +71,7 @@ class Change:
 
 
 def bucket_of(name: str, row: Row, read_ns: int) -> Bucket:
-    """The bucket that a row says."""
+    """The bucket that a row describes."""
     versioning = cast("Versioning", row["versioning"])
     closed_until_ns = cast("int", row.get("closed_until", 0))
     return Bucket(name, str(row["id"]), versioning, cast("int", row["created"]), closed_until_ns, read_ns)
@@ -90,14 +89,14 @@ class Index:
         self._stamps = 0
 
     def new_stamp(self) -> str:
-        """A name for a write, an upload or a bucket, which nothing else ever has."""
+        """A unique id for a write, an upload or a bucket."""
         self._stamps += 1
         return f"{self._name}.{self._stamps}"
 
     # Buckets
 
     def bucket(self, name: str, *, fresh: bool = False) -> Generator[Any, Any, Bucket]:
-        """A bucket. Raises :class:`OssError` if there is none. ``fresh``: as it is now, and not as it was shortly ago."""
+        """A bucket. Raises :class:`OssError` if there is none. ``fresh``: bypass the cache."""
         known = self._buckets.get(name)
         if known is not None and not fresh and self._sim.now - known.read_ns < self._remember_ns:
             return known
@@ -120,7 +119,7 @@ class Index:
         return bucket
 
     def still_there(self, bucket: Bucket) -> Generator[Any, Any, bool]:
-        """Whether what was just written to a bucket is in it: it may have been deleted if that took long."""
+        """Whether the bucket still exists after a write: it may have been deleted if the write took long."""
         while self._sim.now - bucket.read_ns >= self._remember_ns:
             try:
                 found = yield from self.bucket(bucket.name, fresh=True)
@@ -135,7 +134,7 @@ class Index:
         return True
 
     def close_bucket(self, bucket: Bucket, until_ns: int) -> Steps:
-        """Begin to delete a bucket: when this has ended, no server writes to it any more."""
+        """Start to delete a bucket: when this returns, no server writes to it any more."""
         if self._sim.now < bucket.closed_until_ns:
             raise OssError(OPERATION_ABORTED, f"bucket {bucket.name} is being deleted")
         yield from self.change_bucket(bucket, {"closed_until": until_ns})
@@ -174,14 +173,15 @@ class Index:
         prepare: Callable[[ObjectRow, ObjectRow], Steps],
         request: str = "",
     ) -> Generator[Any, Any, Change | None]:
-        """Change an object with one write of its row.
+        """Change an object with one conditional write of its row.
 
-        ``decide(object)`` makes the new state of the present one, or raises :class:`OssError`. It is called again if
-        another server was faster. If it returns the present one, nothing is written, and the result is None.
-        ``prepare(before, after)`` is done between the reading of the row and the write.
+        ``decide(object)`` computes the new state from the current one, or raises :class:`OssError`. It is called again if
+        another server was faster. If it returns the current state, nothing is written, and the result is None.
 
-        ``request``: the client's request that makes this change. Another server may have got it too, and may still be at
-        it. The change is made once; and if nothing is changed, no other server changes anything later.
+        ``prepare(before, after)`` runs between the read of the row and the write.
+
+        ``request``: the id of the client's request. Another server may have received it too, and may still be executing
+        it. The change is applied once; and if nothing is changed, no other server changes anything later.
         """
         while True:
             before = yield from self.object(key)
@@ -223,7 +223,7 @@ class Index:
         return True
 
     def _write(self, key: RowKey, before: ObjectRow, after: ObjectRow, request: str) -> Generator[Any, Any, bool]:
-        """Make ``after`` of ``before``, if the row is still that; False if the request was done before."""
+        """Replace ``before`` with ``after`` if the row is unchanged; False if the request was applied before."""
         unchanged = Condition(equals=((STAMP, before.stamp),)) if before.versions else Condition(exists=False)
         if after.versions:
             cells, drop = change_of(before, after)

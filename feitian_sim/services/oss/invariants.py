@@ -39,7 +39,7 @@ class ObjectsKeepTheirFiles(Invariant):
 
 
 class DeletedSpaceComesBack(Invariant):
-    """OS3: judged when all buckets are deleted, by the files in the log of Pangu's masters."""
+    """OS3: checked once all buckets are deleted, against the files in the log of Pangu's masters."""
 
     id = "OS3"
     name = "oss.no-space-leaks"
@@ -73,7 +73,7 @@ class DeletedSpaceComesBack(Invariant):
     @on("pangu.record_chosen")
     def _chosen(self, now_ns: int, fact: pangu_trace_facts.RecordChosen) -> None:
         if fact.index <= self._records:
-            # Each master takes in each record.
+            # Every master reports every record.
             return
         self._records = fact.index
         if fact.op in ("delete", "rename"):
@@ -87,7 +87,7 @@ class DeletedSpaceComesBack(Invariant):
         return bool(self._buckets) or not self._files
 
     def at_end(self, now_ns: int) -> None:
-        """Judge what is left."""
+        """Check for leftover files."""
         if self._buckets or now_ns < self._since_ns + self._bound_ns:
             return
         self.evaluated += 1
@@ -113,7 +113,7 @@ class LinearizableObjects(Linearizable):
 
     def __init__(self) -> None:
         super().__init__()
-        # Lists under way: for each object that there may be, what the list will say of it.
+        # List operations in flight: one read for each object that may exist.
         self._lists: dict[tuple[str, int], dict[str, Operation]] = {}
 
     def _invoked(self, now_ns: int, fact: protocols.Invoked) -> None:
@@ -138,7 +138,7 @@ class LinearizableObjects(Linearizable):
                 self.history.fail(operation, now_ns)
 
     def asked(self, fact: protocols.Invoked, op: str) -> tuple[str, Any]:
-        """Each object is judged for itself."""
+        """Each object is checked separately."""
         argument: Any = fact.key if op in ("get", "delete") else (fact.key, fact.argument)
         return f"{fact.load}/{fact.key}", argument
 

@@ -1,4 +1,4 @@
-"""Check of loads of objects: their buckets can have these names, and the disks hold what is there before."""
+"""Lint checks of object loads: valid bucket names, and disk space for the preloaded data."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Pages of lists of objects: which rows of the index a page shows, and where the scan goes on. Pure.
+"""Pagination of object lists: which rows of the index a page shows, and where the scan continues. Pure.
 
-With a delimiter, names that have it behind the prefix are shown as one *common prefix*, as a folder is. The scan then
-skips what is in the folder. It reads few rows at a time where there are folders, and more and more where there are none.
+With a delimiter, names that have it after the prefix are shown as one *common prefix*, like a folder. The scan then skips
+the folder's contents. It reads few rows at a time where there are folders, and more and more where there are none.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ class Page:
         self._is_cut = False
         self._at_once = _FEWEST_ROWS if delimiter else most + 1
         first = path_of(prefix)
-        #: Where the scan goes on.
+        #: Where the scan continues.
         self.low: bytes = first
         #: Where it ends.
         self.high: bytes = behind(first)

@@ -1,4 +1,4 @@
-"""Messages of OSS: what clients ask its servers, and the answers. Any request may be answered with :class:`Refused`."""
+"""Messages of OSS: requests of clients and their answers. Any request may be answered with :class:`Refused`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ MOST_PARTS = 10_000
 
 @record
 class Conditions:
-    """Conditions of a request: if one does not hold, nothing is done. Entity tags; ``*`` stands for any object."""
+    """Preconditions of a request: if one fails, nothing is done. Entity tags; ``*`` matches any object."""
 
     #: The object must be this one.
     if_match: str = ""
@@ -35,7 +35,7 @@ class CreateBucket:
 
     bucket: str
     versioning: Versioning = ""
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
 
@@ -91,7 +91,7 @@ class PutObject:
     key: str
     content: Content
     conditions: Conditions | None = None
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
     @property
@@ -102,9 +102,9 @@ class PutObject:
 
 @record
 class GetObject:
-    """Client to server: read an object, or its bytes from ``begin_bytes`` up to ``end_bytes`` (None: all that follow).
+    """Client to server: read an object, or its bytes from ``begin_bytes`` up to ``end_bytes`` (None: the end).
 
-    A negative ``begin_bytes`` asks for so many bytes at its end.
+    A negative ``begin_bytes`` counts from the end of the object.
     """
 
     bucket: str
@@ -136,13 +136,13 @@ class ObjectInfo:
     created_ns: int
     version: str
     is_latest: bool = True
-    #: Whether it is only the mark that the object was deleted.
+    #: Whether it is a delete marker.
     is_marker: bool = False
 
 
 @record
 class ObjectGot:
-    """An object with its content, or with the part of it that was asked for."""
+    """An object with its content, or with the requested range of it."""
 
     info: ObjectInfo
     content: Content
@@ -161,7 +161,7 @@ class DeleteObject:
     key: str
     version: str = ""
     conditions: Conditions | None = None
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
 
@@ -171,7 +171,7 @@ class DeleteObjects:
 
     bucket: str
     keys: tuple[str, ...]
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
     @property
@@ -198,15 +198,15 @@ class CopyObject:
     source_version: str = ""
     #: For the source.
     conditions: Conditions | None = None
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
 
 @record
 class ListObjects:
-    """Client to server: list at most ``most`` objects whose names begin with ``prefix`` and come after ``after``.
+    """Client to server: list at most ``most`` objects whose names start with ``prefix`` and follow ``after``.
 
-    Names that have the ``delimiter`` behind the prefix are shown as one common prefix, which ends with it.
+    Names that have the ``delimiter`` after the prefix are shown as one common prefix, which ends with it.
     """
 
     bucket: str
@@ -246,11 +246,11 @@ class ObjectsListed:
 
 @record
 class InitiateUpload:
-    """Client to server: begin to upload an object in parts."""
+    """Client to server: start a multipart upload."""
 
     bucket: str
     key: str
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
 
@@ -295,7 +295,7 @@ class CompleteUpload:
     upload: str
     parts: tuple[tuple[int, str], ...]
     conditions: Conditions | None = None
-    #: Names the request in all its tries, also at other servers.
+    #: Request id: the same in all retries, also at other servers.
     request: str = ""
 
     @property
@@ -336,7 +336,7 @@ class PartsListed:
 
 @record
 class ListUploads:
-    """Client to server: list the uploads under way of objects whose names begin with ``prefix``."""
+    """Client to server: list the uploads in progress of objects whose names start with ``prefix``."""
 
     bucket: str
     prefix: str = ""
@@ -345,7 +345,7 @@ class ListUploads:
 
 @record
 class UploadInfo:
-    """An upload under way."""
+    """An upload in progress."""
 
     key: str
     upload: str
@@ -369,7 +369,7 @@ class UploadsListed:
 
 @record
 class Done:
-    """The request is carried out."""
+    """The request was executed."""
 
 
 @record

@@ -40,7 +40,7 @@ def check_object_name(key: str) -> None:
 
 
 def path_of(bucket_id: str, key: str) -> bytes:
-    """The path of an object, or of the beginning of a name."""
+    """The path of an object, or of a name prefix."""
     return f"{bucket_id}/{key}".encode()
 
 
@@ -55,6 +55,6 @@ def name_in(key: RowKey) -> str:
 
 
 def behind(prefix: bytes) -> bytes:
-    """The first path behind all those that begin with ``prefix``."""
+    """The first path after all those that start with ``prefix``."""
     last = prefix.rstrip(b"\xff")
     return last[:-1] + bytes([last[-1] + 1])

@@ -1,7 +1,7 @@
-"""Intent log: notes in a table of what a server has begun and not finished, so that others finish it if it dies.
+"""Intent log: notes in a table of a server's unfinished work, so that others finish it if the server dies.
 
-There is a note for a file before it is written, until the index names it; for a file before the index gives it up, until
-it is deleted; and for an upload until it is completed or aborted. A note that is old is for the :mod:`.collector`.
+A file has a note from before it is written until the index references it, and from before the index drops it until it is
+deleted. An upload has one until it is completed or aborted. Overdue notes are handled by the :mod:`.collector`.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ class Notes:
         self._due_ns[what] = due_ns
 
     def write_many(self, names: Sequence[str], key: RowKey) -> Steps:
-        """Note files that the index may give up."""
+        """Note files that the index may stop referencing."""
         row = _row(key, "", self._sim.now + self._config.collect_after)
         writes = [RowWrite("put", (what,), row) for what in names]
         for first in range(0, len(writes), MOST_ROWS_WRITTEN):
@@ -49,7 +49,7 @@ class Notes:
                     raise OtsError(code, "files to delete could not be noted")
 
     def claim(self, what: str) -> Generator[Any, Any, bool]:
-        """Note something, unless it is noted already."""
+        """Write a note unless it exists; returns whether it was written."""
         row = _row(NOBODY, "", self._sim.now + self._config.collect_after)
         try:
             yield from self._tables.put(UNFINISHED, (what,), row, Condition(exists=False))
@@ -65,13 +65,13 @@ class Notes:
         yield from self._tables.delete(UNFINISHED, (what,))
 
     def finished(self, names: Iterable[str]) -> None:
-        """Remove notes later. If another server has written one of them anew, it stays."""
+        """Remove notes in the background. A note that another server has rewritten stays."""
         for what in names:
             due_ns = self._due_ns.pop(what, None)
             condition = None if due_ns is None else Condition(equals=(("due", due_ns),))
             self.run(self._tables.delete(UNFINISHED, (what,), condition))
 
-    # What is done in the background
+    # Background work
 
     def run(self, steps: Steps) -> Any:
         """Do something in the background; returns its SimPy process. What fails is left to the collector."""
@@ -88,7 +88,7 @@ def _row(key: RowKey, upload: str, due_ns: int) -> dict[str, Any]:
 
 
 def _forgiven(steps: Steps) -> Steps:
-    """Do what can be done of something that others finish when it fails."""
+    """Run the steps and ignore a failure: the collector finishes the work."""
     try:
         yield from steps
     except SimulatedError:

@@ -118,7 +118,7 @@ def given_up(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
 
 
 def row_of(row: Row | None) -> ObjectRow:
-    """The object that a row of the index says."""
+    """The object that a row of the index describes."""
     if row is None:
         return ObjectRow()
     older = sorted((name for name in row if name not in (CURRENT, STAMP)), reverse=True)
@@ -126,7 +126,7 @@ def row_of(row: Row | None) -> ObjectRow:
 
 
 def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tuple[str, ...]]:
-    """The cells to set and those to drop in the row, so that it says ``after``, which has versions."""
+    """The cells to set and to drop so that the row describes ``after``, which has versions."""
     old, new = _cells(before), _cells(after)
     return {name: cell for name, cell in new.items() if old.get(name) != cell}, tuple(
         [one for one in old if one not in new]

@@ -1,8 +1,8 @@
 """Requests about objects: how a server writes, reads, copies, deletes and lists them.
 
-A write puts the bytes into files of Pangu first, and then names them in the object's row of the index. That write to one
-row is the instant at which the object changes. It is made on condition that the row is still as it was read. A read takes
-the row, then the bytes. If they were deleted or moved meanwhile, it begins anew.
+A write puts the bytes into files of Pangu first, and then references them in the object's row of the index. That write to
+one row is the commit point. It is conditional on the row being unchanged since it was read. A read fetches the row, then
+the bytes. If they were deleted or moved meanwhile, it retries.
 """
 
 from __future__ import annotations
@@ -72,8 +72,10 @@ class Objects:
     def publish(
         self, bucket: Bucket, key: RowKey, written: Written, new: Version, conditions: m.Conditions | None = None
     ) -> Generator[Any, Any, Version]:
-        """Make what was written the newest version of an object; returns it, or the one that the same request has made
-        before."""
+        """Make the written bytes the newest version of an object.
+
+        Returns that version, or the one that an earlier attempt of the same request made.
+        """
         made = new
 
         def decide(found: ObjectRow) -> ObjectRow:
@@ -90,7 +92,7 @@ class Objects:
         return made
 
     def confirm(self, bucket: Bucket, key: RowKey, new: Version) -> Steps:
-        """Take a write back if its bucket was deleted while it was made."""
+        """Roll a write back if its bucket was deleted meanwhile."""
         if not (yield from self._index.still_there(bucket)):
             yield from self._space.change(key, lambda found: found.without(new.origin))
             raise OssError(NO_SUCH_BUCKET, f"bucket {bucket.name} was deleted")
@@ -115,7 +117,7 @@ class Objects:
         return info_of(asked.key, (yield from self.publish(bucket, key, written, new)))
 
     def delete(self, asked: m.DeleteObject) -> Generator[Any, Any, m.Done]:
-        """Delete an object, or one version of it. One that is not there is no error."""
+        """Delete an object, or one version of it. A missing object is not an error."""
         bucket = yield from self._index.bucket_to_write(asked.bucket)
         key = key_in(bucket, asked.key)
         marker = replace(self.new_version(bucket, asked.request, "", 0, ()), is_marker=True)
@@ -169,7 +171,7 @@ class Objects:
         return got
 
     def _use(self, asked: m.GetObject, use: Callable[[Version], Steps]) -> Steps:
-        """Use the bytes of an object; anew if they were deleted or moved meanwhile."""
+        """Use the bytes of an object; retry if they were deleted or moved meanwhile."""
         bucket = yield from self._index.bucket(asked.bucket)
         key = key_in(bucket, asked.key)
         found = yield from self._index.object(key)
@@ -246,7 +248,7 @@ def _chosen(found: ObjectRow, asked: m.GetObject | m.HeadObject) -> Version:
 
 
 def _range(asked: m.GetObject, size_bytes: int) -> tuple[int, int]:
-    """Where the part that is asked for begins and ends."""
+    """Start and end of the requested range."""
     begin_bytes = asked.begin_bytes if asked.begin_bytes >= 0 else max(0, size_bytes + asked.begin_bytes)
     end_bytes = size_bytes if asked.end_bytes is None else min(asked.end_bytes, size_bytes)
     if begin_bytes >= end_bytes and (begin_bytes or size_bytes):

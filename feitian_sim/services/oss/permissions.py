@@ -19,7 +19,7 @@ def _bucket(message: Any) -> str:
 
 
 def _all_objects(message: Any) -> str:
-    # No wildcard for one name stands for an empty one, so only a pattern that covers the whole bucket covers this.
+    # A single-name wildcard never matches an empty name, so only a pattern for the whole bucket covers this.
     return f"{CELL}{message.bucket}//"
 
 

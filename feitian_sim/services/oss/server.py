@@ -1,7 +1,7 @@
-"""Server of OSS on its machine, through all its restarts.
+"""Server of OSS on its machine, across all its restarts.
 
-It keeps nothing: what it knows is in the tables of OTS and in files of Pangu. So any server can serve any request, and
-there may be any number of them.
+It is stateless: all state is in the tables of OTS and in files of Pangu. So any server can serve any request, and there
+may be any number of them.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ class Stores(Protocol):
 
     @property
     def table_timeout_ns(self) -> int:
-        """After this time an operation on a table has failed."""
+        """Timeout of an operation on a table."""
         ...
 
     def table_client(self, endpoint: Endpoint) -> TableClient:
@@ -112,7 +112,7 @@ class OssServer:
             m.ListParts: uploads.list_parts,
             m.ListUploads: uploads.list,
         }
-        # The servers look one after the other.
+        # Stagger the servers' garbage collection.
         every_ns = config.space.collect_every
         owner.process(collector.work(every_ns * (self._number + 1) // config.servers))
 

@@ -1,7 +1,8 @@
-"""Reclamation of space: what becomes of bytes that an object gives up.
+"""Reclamation of space: what happens to the bytes that an object no longer references.
 
-A file of one object is deleted with it. Of a shared file the deleted bytes are counted (:mod:`.deleted_bytes`). When less
-than a given share of a full file is left, what is left is moved to other files, and the file is deleted.
+A file of one object is deleted with it. In a shared file the deleted bytes are counted (:mod:`.deleted_bytes`). When less
+than a given share of a full file is live, it is compacted: the live data is moved to other files, and the file is
+deleted.
 """
 
 from __future__ import annotations
@@ -42,9 +43,9 @@ class Space:
         #: What the simulation itself sees of the space.
         self.use = use
         self._deleted = DeletedBytes(sim, index, notes, config.count_every, self.look_at)
-        #: Rewrites a full shared file of which little is left.
+        #: Rewrites a full shared file with little live data.
         self.rewrite: Callable[[str], Steps]
-        #: Ends the upload of which a version was made, before the object gives that up.
+        #: Ends the upload from which a version was made, before the object drops that version.
         self.end_upload: Callable[[RowKey, Version], Steps]
 
     def change(
@@ -54,10 +55,10 @@ class Space:
         request: str = "",
         check: Callable[[], Steps] | None = None,
     ) -> Generator[Any, Any, bool | None]:
-        """Change an object (:meth:`.Index.change`) and release the bytes that it gives up.
+        """Change an object (:meth:`.Index.change`) and release the bytes that it no longer references.
 
-        Returns whether it was changed so; None if it was changed by the same ``request``, perhaps through another server.
-        ``check()`` is done between the reading of the row and the write, and may raise :class:`OssError`.
+        Returns whether this call changed it; None if the same ``request`` changed it, perhaps through another server.
+        ``check()`` runs between the read of the row and the write, and may raise :class:`OssError`.
         """
         counts: list[Count] = []
 
@@ -84,7 +85,7 @@ class Space:
             return False
         self._deleted.settle(counts, is_certain=changed.is_own)
         if not changed.is_own:
-            # What belongs to no object any more, the collector finds by the notes.
+            # The collector finds any orphaned data by the notes.
             return None
         self.use.changed(changed.before, changed.after)
         pieces = given_up(changed.before, changed.after)
@@ -93,11 +94,11 @@ class Space:
         return True
 
     def expect(self, key: RowKey, pieces: Iterable[Piece]) -> Steps:
-        """Note the files that will be deleted when the index does not name them any more."""
+        """Note the files that will be deleted when the index no longer references them."""
         yield from self._notes.write_many([piece.file for piece in pieces if not piece.shared], key)
 
     def release(self, pieces: Iterable[Piece]) -> None:
-        """Delete the files of these pieces, as the index does not name them any more; shared files stay."""
+        """Delete the files of these pieces, which the index no longer references; shared files stay."""
         for piece in pieces:
             if not piece.shared:
                 self._notes.run(self.delete_file(piece.file))
@@ -120,7 +121,7 @@ class Space:
         yield from self._index.tables.put(FILES, (path,), {"size": 0, "deleted": 0})
 
     def is_full(self, path: str, size_bytes: int, unused_bytes: int) -> Steps:
-        """A shared file is complete, and the index names all that it will ever name of it: all but ``unused_bytes``."""
+        """Record that a shared file is complete: the index references all of it but ``unused_bytes``."""
         yield from self._deleted.write(path, unused_bytes, size_bytes)
         # A removal that fails may have happened nevertheless.
         with suppress(SimulatedError):
@@ -128,11 +129,11 @@ class Space:
         yield from self.look_at(path)
 
     def correct(self, path: str, size_bytes: int, deleted_bytes: int) -> Steps:
-        """A look at the objects has found more bytes deleted than were counted, or less if negative."""
+        """Correct the count of deleted bytes by ``deleted_bytes``, which may be negative, after a scan."""
         yield from self._deleted.write(path, deleted_bytes, size_bytes)
 
     def look_at(self, path: str) -> Steps:
-        """Rewrite a shared file if little is left of it. A look that fails is repeated: no note may ask for it."""
+        """Rewrite a shared file if little of it is live. A failed check is retried, since it may have no note."""
         try:
             row: Any = yield from self._index.tables.get(FILES, (path,))
             if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.living_below:
@@ -141,6 +142,6 @@ class Space:
             self._notes.later(self._config.collect_every, self._notes.run, self.look_at(path))
 
     def forget_shared(self, path: str) -> Steps:
-        """Delete a shared file in which nothing is left."""
+        """Delete a shared file without live data."""
         yield from self._index.tables.delete(FILES, (path,))
         yield from self.delete_file(path)

@@ -42,5 +42,5 @@ class SpaceUse:
             self._living_bytes += sign * sum([version.size_bytes for version in state.versions])
 
     def sample(self) -> None:
-        """Publish the present sums."""
+        """Emit the current totals."""
         self._sim.emit(SpaceSampled(self._stored_bytes, self._living_bytes))

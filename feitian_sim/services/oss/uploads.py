@@ -47,9 +47,10 @@ _COMPLETING, _ABORTING = "completing ", "aborting"
 
 @record
 class Upload:
-    """An upload as its row says. ``state``: empty while parts can change, else what has been done since ``since_ns``.
+    """An upload as its row describes it.
 
-    ``changed`` names the last write of a part; None if there was none.
+    ``state``: empty while parts can change, else the action in progress since ``since_ns``. ``changed`` identifies the
+    last write of a part; None if there was none.
     """
 
     key: RowKey
@@ -88,7 +89,7 @@ class Uploads:
         space.end_upload = self.end
 
     def initiate(self, asked: m.InitiateUpload) -> Generator[Any, Any, m.UploadInitiated]:
-        """Begin an upload."""
+        """Start an upload."""
         check_object_name(asked.key)
         bucket = yield from self._index.bucket_to_write(asked.bucket)
         key, upload = key_in(bucket, asked.key), asked.request or self._index.new_stamp()
@@ -108,7 +109,7 @@ class Uploads:
             raise OssError(INVALID_ARGUMENT, f"parts have numbers from 1 to {m.MOST_PARTS}, not {asked.number}")
         bucket = yield from self._index.bucket(asked.bucket)
         key = key_in(bucket, asked.key)
-        # Before the bytes are written.
+        # Check the upload before the bytes are written.
         yield from self._open(key, asked.upload)
         written = yield from self._files.write(asked.content, key, upload=asked.upload)
         etag, size_bytes = etag_of(asked.content), size_of(asked.content)
@@ -117,7 +118,7 @@ class Uploads:
         return m.PartInfo(asked.number, etag, size_bytes)
 
     def _add(self, key: RowKey, upload: str, number: int, part: Version) -> Generator[Any, Any, bool]:
-        """Name a part in the upload's row, and release the one that it replaces."""
+        """Add a part to the upload's row, and release the part that it replaces."""
         while True:
             found = yield from self._open(key, upload)
             old = found.parts.get(number)
@@ -226,8 +227,7 @@ class Uploads:
         yield from self._remove(upload, upload.pieces)
 
     def collect(self, key: RowKey, upload_id: str) -> Generator[Any, Any, bool]:
-        """End an upload that was not completed in time, or whose completion has stopped half-way; False if it is too
-        early."""
+        """End an upload that has expired, or whose completion stopped half-way; False if it is too early."""
         upload = yield from self._find(key, upload_id)
         if upload is None:
             yield from self._notes.remove(upload_id)
@@ -261,7 +261,7 @@ class Uploads:
         return m.PartsListed(tuple([m.PartInfo(number, part.etag, part.size_bytes) for number, part in parts]))
 
     def list(self, asked: m.ListUploads) -> Generator[Any, Any, m.UploadsListed]:
-        """List the uploads under way."""
+        """List the uploads in progress."""
         check_page_size(asked.most)
         bucket = yield from self._index.bucket(asked.bucket)
         path = path_of(bucket.id, asked.prefix)

@@ -54,7 +54,7 @@ class OssCell:
         self._errors: Counter[tuple[str, str]] = Counter()
         sim.facts.subscribe(Operation, self._count_error)
         sim.final_probes.append(self._tell_errors)
-        #: Called when the store serves; None when it does.
+        #: Callbacks that wait for the store to serve; None once it does.
         self._waiting: list[Callable[[], object]] | None = []
         self._ots.when_ready(lambda: sim.process(self._create_tables()))
 

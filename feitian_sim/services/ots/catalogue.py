@@ -38,7 +38,7 @@ def schema_in(name: str, entry: Row | None, *, deleted: bool = False) -> TableSc
 
 
 def names_in(entries: Iterable[tuple[str, Row]]) -> list[str]:
-    """The names of the tables that are there and not being deleted."""
+    """The names of the tables that exist and are not being deleted."""
     return [name for name, entry in entries if schema_in(name, entry) is not None]
 
 
@@ -55,7 +55,7 @@ def unchanged(entry: Row | None) -> Condition:
 
 
 def gone(schema: TableSchema) -> Row:
-    """The row that stays of a deleted table."""
+    """The row that remains after a table is deleted."""
     return {_NUMBER: schema.number}
 
 

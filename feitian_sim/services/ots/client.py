@@ -3,12 +3,12 @@
 The operations are SimPy generators: ``row = yield from tables.get("orders", ("a", 7))``. They raise :class:`OtsError`.
 Beneath them are the callbacks of :class:`~.row_requests.RowRequests`, for callers that make many operations.
 
-Each row is read and written as one, also under faults: an operation takes effect once, between its begin and its end.
-After ``OTSTimeout`` a write may have taken effect or not. A scan over several partitions shows each partition at one
+Each row is read and written atomically, also under faults: an operation takes effect once, between its start and its end.
+After ``OTSTimeout`` a write may or may not have taken effect. A scan over several partitions shows each partition at one
 instant, one partition after the other.
 
-The schemas of tables are in the *catalogue*, which is a table itself. A client uses what it has read there for a limited
-time. So the rows of a deleted table can be removed when this time is over: no client writes others.
+The schemas of tables are in the *catalogue*, which is a table itself. A client caches them for a limited time. So the
+rows of a deleted table can be removed after this time: no client writes to it any more.
 """
 
 from __future__ import annotations
@@ -74,19 +74,19 @@ class TableClient:
     def update(
         self, table: str, key: Key, cells: Row, drop: Iterable[str] = (), condition: Condition | None = None
     ) -> Steps:
-        """Set cells of a row and drop others. A row that is not there is made."""
+        """Set cells of a row and drop others. A missing row is created."""
         yield from self._write_one(table, RowWrite("update", key, cells, tuple(drop), condition))
 
     def delete(self, table: str, key: Key, condition: Condition | None = None) -> Steps:
-        """Delete a row. One that is not there is no error."""
+        """Delete a row. A missing row is not an error."""
         yield from self._write_one(table, RowWrite("delete", key, condition=condition))
 
     def write_once(self, table: str, write: RowWrite, request: str, *, final: bool = False) -> Generator[Any, Any, bool]:
-        """Make a write that belongs to a request, which several clients may make; whether it is done now.
+        """Apply a write once per ``request``, which several clients may send; returns whether this call applied it.
 
-        If it is not, it was done before, by another client or by a try whose answer was lost. ``final``: if the condition
-        does not hold, nobody makes this write later. All others get the error :data:`~.row_requests.REFUSED_BEFORE`.
-        Partitions know requests for ``ots.storage.remember``.
+        If not, it was applied before, by another client or by an attempt whose answer was lost. ``final``: if the
+        condition fails, the write is never applied later; all other attempts get the error
+        :data:`~.row_requests.REFUSED_BEFORE`. Partitions deduplicate requests for ``ots.storage.remember``.
         """
         (code,) = yield from self._wait(self.rows.write, table, [write], request=request, final=final)
         if code == DONE_BEFORE:
@@ -107,7 +107,7 @@ class TableClient:
     ) -> Generator[Any, Any, list[tuple[Key, Row]]]:
         """The keys and rows from ``low`` up to, not including, ``high``, in their order.
 
-        Both may have fewer values than the key has columns: ``("a",)`` is before all keys that begin with ``a``. An empty
+        Both may have fewer values than the key has columns: ``("a",)`` is before all keys that start with ``a``. An empty
         ``high`` is the end of the table.
         """
         rows: list[tuple[Key, Row]] = yield from self._wait(
@@ -153,8 +153,7 @@ class TableClient:
     def delete_table(self, name: str) -> Steps:
         """Delete a table; ends when its rows are gone.
 
-        Clients that have not used the table lately do not find it any more as soon as this has begun. Repeat it if it
-        fails.
+        Clients that have not cached the table stop finding it as soon as this has started. Retry it if it fails.
         """
         (entry,) = yield from self._wait(self.rows.read, CATALOGUE, [(name,)])
         schema = schema_in(name, entry)
@@ -166,7 +165,7 @@ class TableClient:
         mark = RowWrite("update", (name,), DELETED, condition=unchanged(entry))
         self._raise((yield from self._write(CATALOGUE, mark)), name)
         self.rows.forget(name)
-        # Until no client knows the table, and what the last ones have asked for has ended.
+        # Wait until the cached schemas have expired and the last requests have ended.
         yield self._sim.timeout(self._config.catalogue + self._config.timeout)
         count = yield from self._delete_rows(schema)
         still = unchanged({**entry_of(schema), **DELETED})
@@ -191,10 +190,10 @@ class TableClient:
             for code in (yield from self._wait(self.rows.write, schema, [RowWrite("delete", key) for key, _ in rows])):
                 self._raise(code, schema.name)
             count += len(rows)
-            # Not from the beginning again: there are only tombstones.
+            # Do not rescan from the start: there are only tombstones.
             low = rows[-1][0]
 
-    # Both
+    # Shared helpers
 
     def _write_one(self, table: str, write: RowWrite) -> Steps:
         self._raise((yield from self._write(table, write)), table)

@@ -18,7 +18,7 @@ from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
 class TableConfig(StrictModel):
-    """Table that exists at the beginning."""
+    """Table that exists from the start."""
 
     name: str = Field(description="Name of the table: letters, digits and _.")
     key: Mapping[str, KeyType] = Field(

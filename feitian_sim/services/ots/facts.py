@@ -7,8 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ots.error")
 class RequestFailed(Fact):
-    """An operation of a client has ended with an error; of a batch, so many of its rows. ``code``: as in
-    :mod:`.errors`."""
+    """An operation of a client has failed. ``rows``: the failed rows of a batch. ``code``: as in :mod:`.errors`."""
 
     instance: str
     table: str

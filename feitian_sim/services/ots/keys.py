@@ -1,6 +1,6 @@
-"""Keys of rows as bytes that sort as the rows do: by table, then by the values of the key columns in their order.
+"""Order-preserving key encoding: rows sort by table, then by the values of the key columns in their order.
 
-A key begins with its table's *prefix*: the name, a zero byte and a number. A table that is created under the name of a
+A key starts with its table's *prefix*: the name, a zero byte and a number. A table that is created under the name of a
 deleted one has another number, so that their rows never mix. Each column follows as a type and its value: an integer as
 eight bytes with the sign flipped, text and bytes up to a zero byte, and a zero byte within them as ``00 ff``. This is the
 layout of FoundationDB's tuple layer. So a key can be read without its table's schema, and a worker sees by the keys alone
@@ -30,7 +30,7 @@ _ESCAPED = b"\0\xff"
 
 
 def table_prefix(table: str, number: int = 0) -> bytes:
-    """The beginning of all keys of a table. The prefix of the next number is the first key behind the table's."""
+    """The prefix of all keys of a table. The prefix of the next number is the first key after the table's."""
     return table.encode() + _END + number.to_bytes(_NUMBER_BYTES)
 
 
@@ -40,10 +40,10 @@ def table_of(key: bytes) -> str:
 
 
 def encoded_key(prefix: bytes, values: Sequence[KeyValue]) -> bytes:
-    """The key of a row of the table with this prefix. With fewer values than the table has key columns: the beginning of
-    all keys with these values.
+    """The key of a row of the table with this prefix.
 
-    Integers must have 64 bits with the sign.
+    With fewer values than the table has key columns: the prefix of all keys with these values. Integers must fit in 64
+    bits, signed.
     """
     key = prefix
     for value in values:
@@ -72,16 +72,16 @@ def decoded_key(key: bytes) -> Key:
 
 
 def first_column(key: bytes) -> bytes:
-    """A key up to the end of its first column: the least key of its table with this first column.
+    """A key up to the end of its first column: the smallest key of its table with this first column.
 
-    Rows with the same first column are always in the same partition, so partitions begin at such keys.
+    Rows with the same first column are always in the same partition, so partitions start at such keys.
     """
     at = key.index(0) + 1 + _NUMBER_BYTES
     return key[: _end_of_column(key, at)] if at < len(key) else key
 
 
 def _end_of_column(key: bytes, at: int) -> int:
-    """The end of the column that begins at ``at``."""
+    """The end of the column that starts at ``at``."""
     if key[at : at + 1] == _INTEGER:
         return at + 1 + _INTEGER_BYTES
     end = key.index(0, at + 1)

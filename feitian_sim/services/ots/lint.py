@@ -21,7 +21,7 @@ from feitian_sim.services.ots.schema import MOST_BYTES_WRITTEN, MOST_CELL_BYTES
 
 
 def records_have_files(draft: LintContext) -> Iterator[Problem]:
-    """The dataset has files for the records that tables have at the beginning. No two partitions share a file."""
+    """The dataset has files for the initial records of tables. No two partitions share a file."""
     ots, pangu = draft.config(OtsConfig), draft.config(PanguConfig)
     if ots is None or pangu is None or not draft.sound(("ots",), ("pangu", "dataset")):
         return
@@ -73,7 +73,7 @@ def workers_have_room(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_fit_tables(draft: LintContext) -> Iterator[Problem]:
-    """The tables that loads of YCSB use are there, and have records as the loads expect them."""
+    """The tables that loads of YCSB use exist, and have the records that the loads expect."""
     ots = draft.config(OtsConfig)
     if ots is None or not draft.sound(("ots",)):
         return

@@ -1,10 +1,10 @@
-"""Messages between clients of OTS and the workers of partitions. They are the ``body`` of the service framework's
-``Request`` and ``Answered``.
+"""Messages between OTS clients and partition workers.
 
-Keys are bytes (:mod:`.keys`): the table's name and all key columns, in an encoding that sorts as the columns do.
+They are the ``body`` of the service framework's ``Request`` and ``Answered``. Keys are bytes (:mod:`.keys`): the table's
+name and all key columns, in an order-preserving encoding.
 
-A client groups rows by partition before it asks. When a partition has been split since, some rows of a request are in
-another one. The partition then serves the rows that it has and names the others, for which the client asks again.
+A client groups rows by partition before sending. If a partition has been split since, some rows of a request are in
+another one. The partition then serves the rows that it has and lists the others, which the client requests again.
 """
 
 from __future__ import annotations
@@ -47,18 +47,16 @@ class Write:
 
 @record
 class WriteRows:
-    """Client to worker: write rows of one partition, each once. Each is written whole or not at all, and so are all if
-    ``together``.
+    """Client to worker: write distinct rows of one partition, each atomically; all atomically if ``together``.
 
-    ``id``: names the request in all its repetitions. A partition remembers what it has written for so long as requests
-    are repeated, and does not write it twice (Lee and others, "Implementing linearizability at large scale and low
-    latency", SOSP 2015).
+    ``id``: identifies the request across retries. A partition remembers its writes for as long as requests are retried,
+    and deduplicates them (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
     """
 
     id: str
     writes: tuple[Write, ...]
     together: bool = False
-    #: Whether it is also remembered that a condition did not hold. Then no repetition is done later.
+    #: Whether a failed condition is also remembered, so that no retry is executed later.
     final: bool = False
 
     def resource(self, instance: str) -> str:
@@ -72,7 +70,7 @@ class RowsWritten:
     another partition."""
 
     errors: tuple[str, ...]
-    #: Whether some of them were done when the request came before.
+    #: Whether some of the writes were executed by an earlier attempt.
     repeated: bool = False
 
 
@@ -99,8 +97,10 @@ class RowsRead:
 
 @record
 class ScanRows:
-    """Client to worker: read the rows from ``low`` up to, not including, ``high``, as far as they are in one partition:
-    a state of it at one instant. At most ``limit`` rows, and no more after ``limit_bytes``."""
+    """Client to worker: read a snapshot of the rows from ``low`` to ``high`` (exclusive), within one partition.
+
+    Returns at most ``limit`` rows, and stops after ``limit_bytes``.
+    """
 
     low: bytes
     high: bytes
@@ -115,8 +115,7 @@ class ScanRows:
 
 @record
 class RowsScanned:
-    """Worker to client: rows in the order of their keys. ``next``: the first key that was not looked at; empty: nothing
-    is left."""
+    """Worker to client: rows in key order. ``next``: the first key not scanned; empty if nothing is left."""
 
     rows: tuple[tuple[bytes, Row], ...]
     next: bytes

@@ -1,4 +1,4 @@
-"""Metrics of OTS: errors of its clients, and those of its storage. What operations took is measured by the loads."""
+"""Metrics of OTS: client errors and storage metrics. Operation latency is measured by the loads."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Records of the Yahoo! Cloud Serving Benchmark (YCSB), which a table may have at the beginning.
+"""Records of the Yahoo! Cloud Serving Benchmark (YCSB), with which a table may be preloaded.
 
-Record ``n`` has the key ``user`` and a hash of n as a number, as YCSB's ``insertorder=hashed`` gives it, so that records
-which are inserted one after the other lie anywhere in the table. Its fields are ``field0``, ``field1`` and so on.
+Record ``n`` has the key ``user`` and a hash of n as a number, as with YCSB's ``insertorder=hashed``, so that consecutive
+insertions are scattered over the table. Its fields are ``field0``, ``field1`` and so on.
 
 Source: CoreWorkload and Utils of YCSB 0.17 (Cooper and others, "Benchmarking cloud serving systems with YCSB", SoCC
 2010).
@@ -21,7 +21,7 @@ from feitian_sim.services.ots.rows import Blob, Row, row_bytes
 _OFFSET, _PRIME = 0xCBF29CE484222325, 1099511628211
 _WORD = (1 << 64) - 1
 _POWERS = [pow(_PRIME, exponent, _WORD + 1) for exponent in range(9)]
-#: The most digits of a hash.
+#: Maximum number of digits of a hash.
 _DIGITS = 19
 
 
@@ -31,7 +31,7 @@ def fnv_hash(number: int) -> int:
     data = number.to_bytes(8, "little").rstrip(b"\0")
     for byte in data:
         value = (value ^ byte) * _PRIME
-    # What is left are zeros.
+    # The remaining bytes are zero.
     value = value * _POWERS[8 - len(data)] & _WORD
     return value if value < 1 << 63 else (1 << 64) - value
 
@@ -42,7 +42,7 @@ def record_name(number: int) -> str:
 
 
 def first_cell(name: str, size_bytes: int) -> Blob:
-    """The cell that each field of a record has at the beginning; it follows from the record's key."""
+    """The initial cell of each field of a record, derived from the record's key."""
     return Blob(int(name[4:]).to_bytes(8), size_bytes)
 
 
@@ -53,7 +53,7 @@ def field_names(count: int) -> tuple[str, ...]:
 
 
 def first_row(name: str, fields: int, field_bytes: int) -> Row:
-    """The cells of a record at the beginning."""
+    """The initial cells of a record."""
     return dict.fromkeys(field_names(fields), first_cell(name, field_bytes))
 
 
@@ -77,7 +77,7 @@ class Records:
         self.row_bytes = record_bytes(prefix, fields, field_bytes)
 
     def key(self, number: int) -> bytes:
-        """The key of the row at this place."""
+        """The key of the row at this position."""
         return b"%s%d%s" % (self._begin, self._hashes[number], self._end)
 
     def rows_before(self, key: bytes) -> int:
@@ -87,17 +87,17 @@ class Records:
             return bisect_left(range(self.count), key, key=self.key)
         place = bisect_left(_padded_in_order(self.count), int(digits.ljust(_DIGITS, b"0")))
         while place < self.count and self.key(place) < key:
-            # It has more zeros at its end.
+            # The key searched for has more trailing zeros.
             place += 1
         return place
 
     def row(self, number: int) -> Row:
-        """The cells of the row at this place."""
+        """The cells of the row at this position."""
         return first_row(f"user{self._hashes[number]}", self._fields, self._field_bytes)
 
 
 class RecordNames:
-    """The keys of records by their numbers; those of the first ``count`` are at hand."""
+    """The keys of records by their numbers; the first ``count`` are precomputed."""
 
     __slots__ = ("_hashes",)
 
@@ -135,9 +135,9 @@ def _hashes(count: int) -> npt.NDArray[np.uint64]:
 
 
 def _sorted_as_text(hashes: npt.NDArray[np.uint64]) -> npt.NDArray[np.uint64]:
-    """Numbers in the order of their digits."""
+    """Numbers sorted lexicographically by their digits."""
     numbers = np.sort(hashes)
-    # Of two that are the same with zeros at their end, the shorter one is first, as it was.
+    # Of two numbers that are equal after padding, the stable sort keeps the shorter one first.
     return numbers[np.argsort(_padded(numbers), kind="stable")]
 
 

@@ -46,9 +46,9 @@ from feitian_sim.services.ots.schema import (
 #: Gets the result of an operation, or an :class:`OtsError`.
 Done = Callable[[Any], object]
 
-#: In place of an error: another client has done this write of the same request, or was refused for good.
+#: In place of an error: another client has executed this write of the same request, or was finally rejected.
 DONE_BEFORE, REFUSED_BEFORE = "done before", "refused before"
-#: A request beside its keys and rows.
+#: Size of a request, excluding its keys and rows.
 _HEAD_BYTES = 64
 
 
@@ -65,7 +65,7 @@ class PartitionedService(Protocol):
         size_bytes: int = ...,
         until_ns: int = ...,
     ) -> None:
-        """Ask the partition of a key; ``done(None, tries)`` if no worker answers in time."""
+        """Send a request to the partition of a key; ``done(None, tries)`` on timeout."""
         ...
 
     def partition_of(self, key: bytes) -> int:
@@ -86,7 +86,7 @@ class RowWrite:
 
 
 class RowRequests:
-    """Requests for rows of one process. ``name``: no other process has it, nor an earlier one.
+    """Row requests of one process. ``name``: unique among all processes, past and present.
 
     A table is given by its name, or by its schema if the catalogue does not show it.
     """
@@ -175,7 +175,7 @@ class RowRequests:
         self._schemas.pop(table, None)
 
     def _with_schema(self, op: str, table: str | TableSchema, begin: Callable[[TableSchema], object], done: Done) -> None:
-        """Begin an operation as soon as the table's schema is known."""
+        """Start an operation as soon as the table's schema is known."""
         if isinstance(table, TableSchema):
             schema = table
         else:
@@ -212,38 +212,37 @@ class RowRequests:
         for op, _, done in waiting:
             self._fail(op, table, result, done)
 
-    # For the operations under way
+    # For operations in flight
 
     @property
     def until_ns(self) -> int:
-        """When an operation that begins now has failed."""
+        """The deadline of an operation that starts now."""
         return self._sim.now + self._config.timeout
 
     def next_id(self) -> str:
-        """An id for a write, which no other has."""
+        """A unique id for a write."""
         self._requests += 1
         return f"{self._name}.{self._requests}"
 
     def tell_error(self, op: str, table: str, code: str, rows: int = 1) -> None:
-        """Count an error."""
+        """Emit an error fact."""
         self._sim.emit(RequestFailed(self.instance, table, op, code, rows, self.is_internal))
 
 
 class _Batch(ABC):
-    """Batch of rows of one operation, which are asked for partition by partition; those that are elsewhere by now,
-    again."""
+    """Rows of one operation, requested partition by partition; rows that have moved are requested again."""
 
     __slots__ = ("_done", "_keys", "_open", "_requests", "_results", "_schema", "_until_ns")
     _requests: RowRequests
     _done: Done
 
     def _ask_all(self, schema: TableSchema, keys: tuple[bytes, ...]) -> None:
-        """Ask for the rows with these keys."""
+        """Request the rows with these keys."""
         self._schema = schema
         self._keys = keys
         self._until_ns = self._requests.until_ns
         self._results: list[Any] = [None] * len(keys)
-        # Requests under way.
+        # Requests in flight.
         self._open = 0
         if len(keys) == 1:
             self._open = 1
@@ -261,7 +260,7 @@ class _Batch(ABC):
 
     @abstractmethod
     def _send(self, positions: Sequence[int]) -> None:
-        """Ask one partition for rows."""
+        """Request rows from one partition."""
 
     def _answered(self, positions: Sequence[int], reply: Answered | None, _: int) -> None:
         """A request has ended."""
@@ -274,7 +273,7 @@ class _Batch(ABC):
 
     @abstractmethod
     def _take(self, positions: Sequence[int], reply: Answered | None) -> Sequence[int]:
-        """Take over results; the positions of rows that are elsewhere."""
+        """Store the results; returns the positions of rows that are in another partition."""
 
     @abstractmethod
     def _end(self) -> None:
@@ -294,7 +293,7 @@ class _Reading(_Batch):
         self._error: OtsError | None = None
 
     def begin(self, schema: TableSchema) -> None:
-        """Check and ask."""
+        """Validate and send the request."""
         check_count(self._rows, MOST_ROWS_READ)
         if self._columns:
             _check_columns(self._columns)
@@ -345,7 +344,7 @@ class _Writing(_Batch):
         self._final = final
 
     def begin(self, schema: TableSchema) -> None:
-        """Check and ask."""
+        """Validate and send the request."""
         rows = self._rows
         check_count(rows, MOST_ROWS_WRITTEN)
         keys = tuple([schema.encoded_key(write.key) for write in rows])
@@ -401,7 +400,7 @@ class _Writing(_Batch):
 
 
 class _Scan:
-    """Scan, which asks one partition after the other."""
+    """Scan, which queries one partition after the other."""
 
     __slots__ = ("_columns", "_done", "_end", "_left", "_requests", "_rows", "_schema")
 
@@ -423,7 +422,7 @@ class _Scan:
         self._rows: list[tuple[Key, Row]] = []
 
     def ask(self, low: bytes) -> None:
-        """Go on at this key."""
+        """Continue the scan at this key."""
         limit = MOST_ROWS_SCANNED if self._left is None else min(self._left, MOST_ROWS_SCANNED)
         self._requests.service.ask(
             low,
@@ -455,7 +454,7 @@ def _check_columns(columns: tuple[str, ...]) -> None:
 
 
 def _error(reply: Answered | None) -> OtsError:
-    """The error of a request without a result: no worker has answered in time, or it has refused the client."""
+    """The error of a request without a result: a timeout, or the worker denied permission."""
     if reply is None:
         return OtsError(TIMEOUT, "no worker has answered in time")
     return OtsError(NO_PERMISSION, str(reply.body))

@@ -12,7 +12,7 @@ from feitian_sim.kernel import record
 
 @record
 class Blob:
-    """Large value: ``size_bytes`` bytes that are told apart by ``tag``."""
+    """Large value that represents ``size_bytes`` bytes and is identified by ``tag``."""
 
     tag: bytes
     size_bytes: int
@@ -21,7 +21,7 @@ class Blob:
 Cell = int | str | bytes | Blob
 Row = Mapping[str, Cell]
 
-#: Of a cell beside its name and its value, and of a row beside its cells: type, lengths and time stamp.
+#: Overhead per cell and per row, in bytes: type, lengths and timestamp.
 CELL_BYTES = 8
 ROW_BYTES = 16
 
@@ -36,7 +36,7 @@ def size_of(cell: Cell) -> int:
 
 
 def row_bytes(key: bytes, row: Mapping[str, Cell | None]) -> int:
-    """The size of a row in a log or a file, in bytes; of a cell that is None it has the name."""
+    """The size of a row in a log or a file, in bytes; for a cell that is None only the name counts."""
     size = ROW_BYTES + len(key) + CELL_BYTES * len(row)
     for name, cell in row.items():
         size += len(name)

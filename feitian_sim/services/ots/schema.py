@@ -27,7 +27,7 @@ MOST_COLUMNS_READ = 128
 MOST_ROWS_READ = 100
 MOST_ROWS_WRITTEN = 200
 MOST_BYTES_WRITTEN = 4 * MIB
-#: What one request of a scan returns at most.
+#: Limits on the result of one scan request.
 MOST_ROWS_SCANNED = 5000
 MOST_BYTES_SCANNED = 4 * MIB
 
@@ -45,9 +45,9 @@ class TableSchema:
     def __init__(self, name: str, key: Mapping[str, KeyType], number: int = 0) -> None:
         self.name = name
         self.number = number
-        #: What the keys of its rows begin with.
+        #: The key prefix of its rows.
         self.prefix = table_prefix(name, number)
-        #: The first key behind them.
+        #: The first key after its rows.
         self.end = table_prefix(name, number + 1)
         self.key = dict(key)
         self._types = tuple(self.key.values())
@@ -61,7 +61,7 @@ class TableSchema:
                 raise _wrong(f"key column {column} is {kind!r}; it can be {', '.join(get_args(KeyType))}")
 
     def encoded_key(self, values: Key, *, is_whole: bool = True) -> bytes:
-        """The key of a row; unless ``is_whole``: the beginning of all keys with these values of the first columns.
+        """The key of a row; unless ``is_whole``, the prefix of all keys with these values in the first columns.
 
         Raises :class:`OtsError` for values that do not fit the columns.
         """

@@ -1,4 +1,4 @@
-"""Configuration of the storage of OTS's partitions, and of the processor time of requests."""
+"""Configuration of the storage of OTS's partitions, and of the CPU time of requests."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ class StorageConfig(StrictModel):
 
 
 class CostConfig(StrictModel):
-    """Processor time of requests at a worker, beside messages and files. By default that of a tablet server of 2006."""
+    """CPU time of requests at a worker, excluding messages and files. By default that of a tablet server of 2006."""
 
     read: Duration = Field(
         default=written("185us"),

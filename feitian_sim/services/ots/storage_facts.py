@@ -41,8 +41,10 @@ class Stall(Fact):
 
 @fact("ots.partition_use", canonical=False)
 class PartitionUse(Fact):
-    """Use of a partition at one worker until it was dropped, or until the end: needed blocks that were in the cache and
-    that were not; the bytes of its rows, and of its sorted files."""
+    """Usage of a partition at one worker, until it was dropped or the run ended.
+
+    Block cache hits and misses, the bytes of its rows, and the bytes of its sorted files.
+    """
 
     app: str
     partition: int
@@ -51,5 +53,5 @@ class PartitionUse(Fact):
     cache_misses: int
     rows_bytes: int
     files_bytes: int
-    #: Whether the partition was there at the end.
+    #: Whether the partition was still loaded at the end of the run.
     is_end: bool

@@ -1,4 +1,4 @@
-"""Wiring of OTS: an instance is submitted as a service of Fuxi at the beginning, then its tables are created."""
+"""Wiring of OTS: at startup an instance is submitted as a Fuxi service, then its tables are created."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ from feitian_sim.services.ots.schema import MOST_ROWS_READ
 _PROGRAM = "ots.partition"
 _PORT = 7400
 _USER = "ots"
-#: Records by which the partitions of a table without any are cut, for each partition.
+#: Sample records per partition, from which the partition bounds of an empty table are computed.
 _SAMPLE = 64
 
 
@@ -57,7 +57,7 @@ class OtsCell:
         self._clients = 0
         self._tables = {table.name: table for table in sorted(config.tables, key=lambda table: table_prefix(table.name))}
         records = {name: _records(table) for name, table in self._tables.items()}
-        #: The keys at which the partitions of each table begin.
+        #: The start keys of the partitions of each table.
         self._bounds = {name: _bounds(table, records[name]) for name, table in self._tables.items()}
         bounds = (b"", *(low for lows in self._bounds.values() for low in lows))
         pangu = context.cell(PanguCell)
@@ -68,7 +68,7 @@ class OtsCell:
         policy = context.policy("ots.storage.compaction", lambda: compaction_from(config.storage.compaction))
         self._fuxi.services.programs[_PROGRAM] = TableProgram(config.storage, config.cost, first_column, policy, rows)
         self._service = _described(config, bounds)
-        #: Called when the tables are there and served; None when they are.
+        #: Callbacks that wait until the tables exist and are served; None from then on.
         self._waiting: list[Callable[[], object]] | None = []
         context.at_start.append(self._submit)
 
@@ -87,13 +87,13 @@ class OtsCell:
         return self._nuwa.client(endpoint.owner, endpoint.machine, f"ots.{endpoint.identity}.{number}")
 
     def when_ready(self, then: Callable[[], object]) -> None:
-        """Call ``then`` as soon as the tables of the scenario are there and served."""
+        """Call ``then`` as soon as the tables of the scenario exist and are served."""
         if self._waiting is None:
             then()
         else:
             self._waiting.append(then)
 
-    # At the beginning
+    # Startup
 
     def _submit(self) -> None:
         datacenter = self._context.datacenter
@@ -121,7 +121,7 @@ class OtsCell:
 
 
 def insist(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, Any, None]:
-    """Carry out an operation, again until a worker answers. A table that exists already is no error."""
+    """Execute an operation, retrying on timeout. A table that exists already is no error."""
     while True:
         try:
             yield from operation()
@@ -134,13 +134,13 @@ def insist(operation: Callable[[], Generator[Any, Any, Any]]) -> Generator[Any, 
 
 
 def _records(table: TableConfig) -> Records:
-    """The records that a table has at the beginning, or by which its partitions are cut."""
+    """The initial records of a table, or sample records from which its partition bounds are computed."""
     count = table.records or (_SAMPLE * table.partitions if table.partitions > 1 else 0)
     return Records(table_prefix(table.name), count, table.fields, table.field_size)
 
 
 def _bounds(table: TableConfig, records: Records) -> tuple[bytes, ...]:
-    """The keys at which the partitions of a table begin."""
+    """The start keys of the partitions of a table."""
     cuts = dict.fromkeys(records.count * place // table.partitions for place in range(1, table.partitions))
     return table_prefix(table.name), *(records.key(cut) for cut in cuts if cut)
 

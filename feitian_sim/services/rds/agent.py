@@ -1,7 +1,7 @@
-"""Agent of RDS: a process on each host, through which the members there are upgraded and watched.
+"""Agent of RDS: a process on each host, through which the members there are upgraded and monitored.
 
-Before the agent gets another version, the members on its host stop: a primary hands over to its standby. They begin
-anew with the version of the agent that starts next. What they are doing it tells monitoring.
+Before the agent is upgraded, the members on its host stop: a primary hands over to its standby. They restart with the
+version of the next agent. It exports their replication lag and missing standbys to monitoring.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from feitian_sim.services.rds.permissions import OPERATE
 from feitian_sim.services.rds.ports import agent_at
 from feitian_sim.services.rds.server import DatabaseProgram
 
-#: Longest wait for members that stop.
+#: Timeout for stopping the members.
 _STOP_NS = 120 * SECOND
 
 
@@ -55,7 +55,7 @@ class DatabaseAgent:
 
 
 def vacate(operator: Endpoint, machine: str, is_back: bool, done: Callable[[], object]) -> None:
-    """See :data:`~feitian_sim.runtime.cell_context.Vacate`. Members begin again when the agent does."""
+    """See :data:`~feitian_sim.runtime.cell_context.Vacate`. Members restart when the agent does."""
     if is_back:
         done()
         return

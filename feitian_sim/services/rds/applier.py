@@ -1,7 +1,7 @@
-"""Appliers of a standby or replica: transactions are computed side by side, and applied in their order.
+"""Parallel applier of a standby or replica: transactions are computed concurrently, and applied in log order.
 
-Two transactions that write the same row are computed one after the other, as in MySQL with ``WRITESET`` dependencies
-and ``replica_preserve_commit_order``. So readers never see the later one of two without the earlier.
+Two transactions that write the same row are computed one after the other, as in MySQL with ``WRITESET`` dependencies and
+``replica_preserve_commit_order``. So readers never see the later one of two without the earlier.
 """
 
 from __future__ import annotations
@@ -37,15 +37,15 @@ class Applier:
         self._run = run
         self._on_applied = on_applied
         self._queue: deque[Redo] = deque()
-        # Those that are being computed, in order, and whether they are.
+        # Records in progress, in order, each with whether its computation is finished.
         self._begun: deque[list[Any]] = deque()
         self._is_applying = False
         self._drained: CallEvent | None = None
-        #: The last record that it was given.
+        #: LSN of the last record received.
         self.taken_lsn = storage.applied_lsn
 
     def take(self, records: Iterable[Redo]) -> None:
-        """Apply these records behind those before."""
+        """Queue these records to be applied after the earlier ones."""
         for record in records:
             self._queue.append(record)
             self.taken_lsn = record.lsn
@@ -85,7 +85,7 @@ class Applier:
             self._drained.arrived(None)
 
     def drained(self) -> Steps:
-        """Wait until all that it was given is applied."""
+        """Wait until all queued records are applied."""
         if self.oldest is not None:
             self._drained = CallEvent(self._sim)
             yield self._drained

@@ -1,11 +1,11 @@
-"""Backups of databases in OSS: full copies of the pages, and an archive of the redo log.
+"""Backups of databases in OSS, for point-in-time recovery: full copies of the pages, and a redo log archive.
 
-A full backup is copied while transactions go on, so its pages are of different ages. With the archived records since
-its begin, any state after its end can be restored. The names of the objects say what is in them::
+A full backup is taken online, so its pages are of different ages. With the records archived since its start, any state
+after its end can be restored. The object names describe their contents::
 
-    orders/pages/<begin of the backup>/<first page>
-    orders/backup/<when all pages were read>-<first record>-<last record>-<end page>-<begin>
-    orders/log/<first record>-<last record>-<all until>
+    orders/pages/<start of the backup>/<first page>
+    orders/backup/<when all pages were read>-<first record>-<last record>-<end page>-<start>
+    orders/log/<first record>-<last record>-<complete until>
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ from feitian_sim.services.rds.member import Member
 
 #: Pages in one object. Source: own assumption: 1 MiB, which OSS keeps among its small objects.
 _PART_PAGES = 256
-#: Pause before a new database looks again whether the state that it should have is archived.
+#: Interval at which a new database polls whether the state to restore has been archived.
 _LOOK_NS = 5 * SECOND
 
 
@@ -44,7 +44,7 @@ class FullBackup(NamedTuple):
 
 
 class ArchivedLog(NamedTuple):
-    """Archived redo records, with which the archive has all that committed until ``until_ns``."""
+    """A range of archived redo records. With it, the archive has all commits until ``until_ns``."""
 
     first_lsn: int
     last_lsn: int
@@ -58,10 +58,10 @@ class NotArchivedYet(RdsError):
 def restore_plan(
     backups: Iterable[FullBackup], archive: Sequence[ArchivedLog], at_ns: int
 ) -> tuple[FullBackup, list[ArchivedLog]]:
-    """The backup and the archived records that give the state of an instant.
+    """The backup and the archived records needed to restore the state at ``at_ns``.
 
-    Raises :class:`RdsError` for an instant before the first backup, in a gap of the archive, or after the last record
-    that is archived. A primary leaves a gap if it fails before it has archived records that its successor lacks.
+    Raises :class:`RdsError` for an instant before the first backup, in a gap of the archive, or after the last archived
+    record. A primary leaves a gap if it fails before archiving records that its successor does not have.
     """
     backups = list(backups)
     if not backups:
@@ -97,7 +97,7 @@ class BackupStore:
             member.run(_BackupWork(member, self._objects_of(member.instance), member.database.backup).work())
 
     def restore(self, member: Member) -> Steps:
-        """Give a new database the state of another one. Raises :class:`RdsError` if the instant is not valid."""
+        """Restore a new database from another's backups. Raises :class:`RdsError` if the instant is not valid."""
         with member.sim.unfinished.during(member.sim.now, Restored.kind, "restore"):
             yield from self._restore(member)
 
@@ -110,7 +110,7 @@ class BackupStore:
             try:
                 backup, parts = restore_plan(*(yield from listed(objects, bucket, wanted.database)), wanted.at)
             except (NotArchivedYet, OssError):
-                # The other database may still be at it.
+                # The source database may still be archiving.
                 yield member.sim.timeout(_LOOK_NS)
             else:
                 break
@@ -119,7 +119,7 @@ class BackupStore:
         for first in range(0, backup.end_page, _PART_PAGES):
             got = yield from objects.get(bucket, _pages_name(wanted.database, backup.start_ns, first))
             yield from storage.pool.install(first, tuple(msgpack.unpackb(_bytes_of(got.content))))
-        # What came before is one epoch of its own: no other database has it.
+        # The restored history forms an epoch of its own, which no other database has.
         yield from storage.end_copy(backup.first_lsn, ((0, 1),), backup.end_page, backup.last_lsn)
         for part in parts:
             got = yield from objects.get(bucket, _log_name(wanted.database, part))
@@ -150,7 +150,7 @@ def listed(
 
 
 def _names(objects: ObjectClient, bucket: str, prefix: str) -> Generator[Any, Any, list[tuple[int, ...]]]:
-    """The numbers in the names behind a prefix."""
+    """The numbers in the object names after a prefix."""
     found: list[tuple[int, ...]] = []
     after = ""
     while True:
@@ -186,7 +186,7 @@ class _BackupWork:
                     backups.append((yield from self._back_up()))
                     yield from self._archive()
             except OssError:
-                # What is missing is made up for the next time.
+                # The next interval catches up on what is missing.
                 pass
             self._keep()
             yield self._sim.timeout(self._config.archive_every)
@@ -196,11 +196,11 @@ class _BackupWork:
         return self._member.is_primary and self._member.epoch == self._epoch
 
     def _keep(self) -> None:
-        """Keep the records in memory that are not archived."""
+        """Retain in memory the records that are not archived yet."""
         self._member.storage.log.keep_for("archive", self._sim.now + 2 * self._config.archive_every)
 
     def _resume(self) -> Generator[Any, Any, list[FullBackup]]:
-        """What the primaries before have done."""
+        """Resume the work of earlier primaries; returns their backups."""
         try:
             yield from self._objects.create_bucket(self._config.bucket)
         except OssError as error:
@@ -211,7 +211,7 @@ class _BackupWork:
         return sorted(backups)
 
     def _archive(self) -> Generator[Any, Any, bool]:
-        """Archive the records since the last time; whether none is missing."""
+        """Archive the records since the last call; returns whether there is no gap."""
         log, committed_lsn = self._member.storage.log, self._member.committed_lsn
         records = log.since(self._archived_lsn)
         is_whole = records is not None
@@ -220,7 +220,7 @@ class _BackupWork:
         open_record = log.after(committed_lsn)
         until_ns = self._sim.now if open_record is None else open_record.time_ns - 1
         records = [one for one in records if one.lsn <= committed_lsn]
-        # A part without records says that nothing has committed since this one. It must not cover a gap.
+        # A part without records means that nothing has committed since this LSN. It must not cover a gap.
         last_lsn = records[-1].lsn if records else max(self._archived_lsn, committed_lsn)
         part = ArchivedLog(records[0].lsn if records else last_lsn + 1, last_lsn, until_ns)
         size_bytes = max(1, sum([one.size_bytes for one in records]))
@@ -232,7 +232,7 @@ class _BackupWork:
         return is_whole
 
     def _back_up(self) -> Generator[Any, Any, FullBackup]:
-        """Copy all pages, then say that there is a backup."""
+        """Copy all pages, then write the object that marks the backup as complete."""
         with self._sim.unfinished.during(self._sim.now, BackedUp.kind, "backup"):
             return (yield from self._copy_pages())
 
@@ -246,7 +246,7 @@ class _BackupWork:
             first += _PART_PAGES
         backup = FullBackup(self._sim.now, first_lsn, storage.applied_lsn, storage.end_page, start_ns)
         while self._member.committed_lsn < backup.last_lsn:
-            # Another primary may not have all that is on the pages.
+            # A later primary may not have all changes on these pages.
             if not self._goes_on:
                 raise OssError(OPERATION_ABORTED, "another member is primary")
             yield self._sim.timeout(self._config.archive_every // 100)
@@ -269,7 +269,7 @@ def _numbers(numbers: Iterable[int]) -> str:
 
 
 def _content_of(data: bytes, size_bytes: int) -> Content:
-    """Content that says these bytes, and is as large as what they stand for."""
+    """Content that carries these bytes, with the simulated size ``size_bytes``."""
     return content_of(data.decode("latin-1"), size_bytes)
 
 

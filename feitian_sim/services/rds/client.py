@@ -1,6 +1,6 @@
 """Client of a database: transactions, and reads from replicas.
 
-A transaction is a function that gets the open transaction and takes steps::
+A transaction is a generator function that takes the open transaction::
 
     def transfer(t):
         yield from t.update("accounts", (1,), add={"balance": -5})
@@ -8,9 +8,9 @@ A transaction is a function that gets the open transaction and takes steps::
 
     yield from client.transaction(transfer)
 
-It is carried out on the primary, which is found in Nuwa, and tried again after a deadlock, a time-out or a fail-over.
-So the function must do nothing else that matters. Its changes are made once: if the answer to a commit is lost, the
-client asks whether the transaction has committed before it tries again.
+It is executed on the primary, which is found in Nuwa, and retried after a deadlock, a timeout or a failover. So the
+function must have no other side effects. Its changes are made exactly once: if the reply to a commit is lost, the client
+queries the commit status before it retries.
 """
 
 from __future__ import annotations
@@ -44,11 +44,11 @@ class OpenTransaction:
         self._is_first = True
         #: Whether the server has rolled it back, or it has ended.
         self.is_over = False
-        #: Whether its commit was sent, and was answered while no standby had to have it.
+        #: Whether its commit was sent, and whether it was acknowledged without replication to a standby.
         self.is_committing = self.is_alone = False
 
     def do(self, *statements: Statement) -> Generator[Any, Any, tuple[Any, ...]]:
-        """Carry out statements, which are sent together; their results."""
+        """Execute statements, which are sent together; returns their results."""
         executed = yield from self._execute(statements, commit=False)
         return executed.results
 
@@ -73,7 +73,7 @@ class OpenTransaction:
         self.is_over = True
 
     def roll_back(self) -> Steps:
-        """Undo what it has done. Then it is over, and not tried again."""
+        """Roll the transaction back. It is not retried."""
         if not self.is_over and not self._is_first:
             self.is_over = True
             yield from self._client.ask(m.RollBack(self._client.database, self.connection, self.number))
@@ -108,7 +108,7 @@ class OpenTransaction:
         return found
 
     def delete(self, table: str, key: Key) -> Generator[Any, Any, Row | None]:
-        """Delete a row; what it was."""
+        """Delete a row; returns the deleted row."""
         (row,) = yield from self.do(Delete(table, key))
         found: Row | None = row
         return found
@@ -141,13 +141,13 @@ class DatabaseClient:
         self.name = name
         self.load = load
         self._jitter = sim.stream("rds.client", name, "backoff")
-        # Connections that no transaction uses, each with the number of its last one.
+        # Idle connections, each with the number of its last transaction.
         self._free: list[tuple[str, int]] = []
         self._connections = 0
         self._reads = 0
 
     def ask(self, message: object) -> Generator[Any, Any, Any]:
-        """Send a request to the primary; its answer. Raises :class:`RdsError` when there is none."""
+        """Send a request to the primary and return its reply. Raises :class:`RdsError` if there is none."""
         ended = CallEvent(self._sim)
         self._finder.call(message, self._config.call, ended.arrived, ended.arrived)
         reply = yield ended
@@ -158,7 +158,7 @@ class DatabaseClient:
     # Transactions
 
     def transaction(self, steps: Callable[[OpenTransaction], Steps], op: str = "") -> Steps:
-        """Carry out a transaction, again until it has committed; what the steps return. ``op``: its name in facts."""
+        """Execute a transaction, retrying until it commits; returns the steps' result. ``op``: its name in facts."""
         start_ns, unfinished = self._sim.now, self._sim.unfinished
         until_ns, pause_ns, tries = start_ns + self._config.deadline, self._config.backoff, 0
         connection, number = self._connection()
@@ -205,14 +205,14 @@ class DatabaseClient:
                     return result
                 raise
             if not transaction.is_over and error.code != SERVER_LOST:
-                # Without an answer: the server does so itself when another transaction wants its locks.
+                # If this fails, the server rolls back by itself when another transaction needs the locks.
                 with suppress(RdsError):
                     yield from transaction.roll_back()
             raise
         return result
 
     def _has_committed(self, transaction: OpenTransaction, until_ns: int) -> Generator[Any, Any, bool]:
-        """Ask whether a transaction has committed whose answer was lost. If not, it never will."""
+        """Query the commit status of a transaction whose reply was lost. If it has not committed, it never will."""
         message = m.AskFate(self.database, transaction.connection, transaction.number)
         while True:
             try:
@@ -228,7 +228,7 @@ class DatabaseClient:
             yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:
-        """Pause before the next try; if the server was lost, only until another one is found."""
+        """Back off before a retry; if the server was lost, only until another one is found."""
         pause = self._sim.timeout(int(pause_ns * (0.5 + self._jitter.uniform())))
         if code in (SERVER_LOST, READ_ONLY):
             moved = CallEvent(self._sim)
@@ -240,7 +240,7 @@ class DatabaseClient:
     # Replicas
 
     def read(self, *statements: Select | SelectRange) -> Generator[Any, Any, m.RowsRead]:
-        """Read from one of the replicas: the results, all after the same transaction, and how old they may be."""
+        """Read a consistent snapshot from one of the replicas; returns the results and their maximum staleness."""
         until_ns = self._sim.now + self._config.call
         while True:
             try:

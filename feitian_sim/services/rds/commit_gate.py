@@ -1,6 +1,6 @@
-"""Commit gate: a commit is answered when all that must have its redo record have it. Pure.
+"""Commit gate of semi-synchronous replication: a commit is acknowledged once its record is durable. Pure.
 
-That is the primary's own disk and, unless the primary goes on alone, the standby.
+The record must be on the primary's own disk and, unless the primary runs unreplicated, on the standby.
 """
 
 from __future__ import annotations
@@ -10,10 +10,10 @@ from collections.abc import Callable
 
 
 class CommitGate:
-    """The commits of a primary that wait for their answer, in the order of their records."""
+    """The commits of a primary that wait for acknowledgement, in log order."""
 
     def __init__(self, *, is_alone: bool) -> None:
-        #: Whether the standby need not have a record.
+        #: Whether commits are acknowledged without the standby.
         self.is_alone = is_alone
         #: The last records that are durable here, and that the standby has.
         self.durable_lsn = self.standby_lsn = 0
@@ -30,20 +30,20 @@ class CommitGate:
         self.advance()
 
     def advance(self) -> None:
-        """Something has become durable, or need not be any more."""
+        """Release the commits that can now be acknowledged."""
         committed_lsn = self.committed_lsn
         while self._waiting and self._waiting[0][0] <= committed_lsn:
             self._waiting.popleft()[2]()
 
     def open(self) -> None:
-        """Let all go on: the primary is none any more, and will not say that they have committed."""
+        """Release all waiters: the primary was deposed, and will not report them as committed."""
         waiting, self._waiting = self._waiting, deque()
         for _, _, then in waiting:
             then()
 
     @property
     def waiting_since_ns(self) -> int | None:
-        """Since when the first commit waits that only the standby holds up; None if there is none."""
+        """Since when the oldest commit has waited, if only the standby holds it up; otherwise None."""
         if not self._waiting or self._waiting[0][0] > self.durable_lsn:
             return None
         return self._waiting[0][1]

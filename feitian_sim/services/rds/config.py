@@ -15,7 +15,7 @@ _NAME = r"^[a-z][a-z0-9-]{0,61}[a-z0-9]$"
 
 
 class StorageConfig(StrictModel):
-    """Storage engine of a database: buffer, redo log and checkpoints."""
+    """Storage engine of a database: buffer pool, redo log and checkpoints."""
 
     buffer: Size = Field(
         default=written("128MiB"),
@@ -50,7 +50,7 @@ class StorageConfig(StrictModel):
 
 
 class TransactionConfig(StrictModel):
-    """Transactions: time limits, and the processor time that they take."""
+    """Transactions: timeouts, and the CPU time that they take."""
 
     lock_wait: Duration = Field(
         default=written("50s"),
@@ -75,7 +75,7 @@ class TransactionConfig(StrictModel):
 
 
 class ReplicationConfig(StrictModel):
-    """Standby and read replicas: how they follow the primary, and how one takes its place."""
+    """Standby and read replicas: replication from the primary, and failover."""
 
     acknowledge: Literal["flushed", "received"] = Field(
         default="flushed",
@@ -140,7 +140,7 @@ class BackupConfig(StrictModel):
 
 
 class TableConfig(StrictModel):
-    """Table that is empty at the beginning."""
+    """Table that is initially empty."""
 
     name: str = Field(pattern=r"^[A-Za-z][A-Za-z0-9_]*$", description="Name of the table.")
     row: Size = Field(default=written("100B"), gt=0, description="Size of a row, in size units; default 100B.")
@@ -174,7 +174,7 @@ class RecordsDataset(StrictModel):
 
 
 class RestoreConfig(StrictModel):
-    """Another database at an instant of its past, with which a new one begins."""
+    """Point-in-time restore: the source database and the instant from which a new database starts."""
 
     database: str = Field(description="Name of the database whose backups are used.")
     at: Duration = Field(
@@ -262,7 +262,7 @@ class DatabaseConfig(StrictModel):
 
 
 def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> DatabaseConfig:
-    """The database whose tables a database begins with: itself, or the one from whose backups it is restored."""
+    """The database that defines a database's initial tables: itself, or the source of its restore."""
     by_name = {one.name: one for one in others}
     while database.restore is not None:
         database = by_name[database.restore.database]

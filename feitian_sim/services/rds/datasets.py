@@ -1,4 +1,4 @@
-"""Datasets: tables that have rows at the beginning."""
+"""Datasets: tables with initial rows."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _OVERHEAD_PAGES = 3
 
 
 class BankAccounts:
-    """Accounts of a bank. The first has what is left of an even division."""
+    """Accounts of a bank. The total is divided evenly, and the first account gets the remainder."""
 
     def __init__(self, config: BankDataset) -> None:
         self.count = config.accounts
@@ -48,7 +48,7 @@ class NumberedRecords:
 
 
 def tables_of(database: DatabaseConfig) -> tuple[Table, ...]:
-    """The tables of a database as it begins."""
+    """The initial tables of a database."""
     tables = [Table(table.name, table.row) for table in database.tables]
     if isinstance(database.dataset, BankDataset):
         tables.append(Table(ACCOUNTS, 64, BankAccounts(database.dataset)))

@@ -18,22 +18,22 @@ DUPLICATE_KEY = "1062"
 NO_SUCH_TABLE = "1146"
 #: ER_TRANS_CACHE_FULL: the transaction has written too much.
 TRANSACTION_TOO_LARGE = "1197"
-#: ER_LOCK_WAIT_TIMEOUT: the transaction goes on, without the statement.
+#: ER_LOCK_WAIT_TIMEOUT: the statement failed, and the transaction stays open.
 LOCK_WAIT_TIMEOUT = "1205"
 #: ER_LOCK_DEADLOCK: the transaction was rolled back.
 DEADLOCK = "1213"
 #: ER_OPTION_PREVENTS_STATEMENT: the server is read-only, since it is not the primary.
 READ_ONLY = "1290"
-#: CR_SERVER_LOST: no answer. What was asked may have happened.
+#: CR_SERVER_LOST: no reply. The request may have taken effect.
 SERVER_LOST = "2013"
 #: ER_CLIENT_INTERACTION_TIMEOUT: the server has rolled the transaction back, since its client was silent.
 IDLE_TIMEOUT = "4031"
 #: Specified restore time is not valid.
 INVALID_RESTORE_TIME = "InvalidRestoreTime.Format"
-#: The client was not told in time whether its transaction has committed.
+#: The client did not learn in time whether its transaction has committed.
 UNKNOWN_FATE = "unknown"
 
-#: After these the whole transaction can be tried again: nothing of it has happened.
+#: After these errors the whole transaction can be retried: none of it has taken effect.
 RETRIABLE = (DEADLOCK, LOCK_WAIT_TIMEOUT, READ_ONLY, SERVER_LOST, IDLE_TIMEOUT)
 
 #: The codes in answers of servers. Clients make the others, also for a call that the guard denies.

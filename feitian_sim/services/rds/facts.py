@@ -7,9 +7,9 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("rds.transaction", canonical=False)
 class TransactionEnded(Fact):
-    """A transaction of a client has ended, with all its tries. ``error``: its code; empty if it has committed.
+    """A client's transaction has ended, including all retries. ``error``: its code; empty if it has committed.
 
-    ``op``: the kind of transaction, as its load calls it. ``is_alone``: committed while no standby had to have it.
+    ``op``: the kind of transaction, as its load calls it. ``is_alone``: committed without replication to a standby.
     """
 
     database: str
@@ -23,7 +23,7 @@ class TransactionEnded(Fact):
 
 @fact("rds.try_failed", canonical=False)
 class TryFailed(Fact):
-    """A try of a transaction has failed with this error, and the whole transaction is tried again."""
+    """An attempt of a transaction has failed with this error, and the whole transaction is retried."""
 
     database: str
     op: str
@@ -44,14 +44,14 @@ class CommitAnswered(Fact):
 
 @fact("rds.database_ordered", canonical=False)
 class DatabaseOrdered(Fact):
-    """The instances of a database were asked for."""
+    """The instances of a database were requested."""
 
     database: str
 
 
 @fact("rds.instance_refused", canonical=False)
 class InstanceRefused(Fact):
-    """ECS has no host for a member's instance. It is asked again and again; only the first refusal is told."""
+    """ECS has no host for a member's instance. The request is retried; only the first rejection is emitted."""
 
     database: str
     member: str
@@ -80,8 +80,7 @@ class PrimaryElected(Fact):
 
 @fact("rds.primary_ready")
 class PrimaryReady(Fact):
-    """The new primary serves. ``lsn``: the last record that it has. ``is_lossy``: it may lack committed
-    transactions."""
+    """The new primary serves. ``lsn``: its last record. ``is_lossy``: committed transactions may be missing."""
 
     database: str
     member: str
@@ -110,7 +109,7 @@ class PrimaryStopped(Fact):
 
 @fact("rds.takeover_refused")
 class TakeoverRefused(Fact):
-    """A member did not become primary, since it may lack committed transactions."""
+    """A member did not become primary, since it may be missing committed transactions."""
 
     database: str
     member: str
@@ -118,7 +117,7 @@ class TakeoverRefused(Fact):
 
 @fact("rds.standby_left")
 class StandbyLeft(Fact):
-    """The standby was silent for too long: from now on the primary answers commits alone."""
+    """The standby timed out: from now on the primary acknowledges commits without it."""
 
     database: str
     member: str
@@ -149,7 +148,7 @@ class Following(Fact):
 
 @fact("rds.rewound")
 class Rewound(Fact):
-    """A member has given up ``records`` redo records that the primary does not have."""
+    """A member has discarded ``records`` redo records that the primary does not have."""
 
     database: str
     member: str
@@ -169,14 +168,14 @@ class Copied(Fact):
 
 @fact("rds.deadlock", canonical=False)
 class DeadlockFound(Fact):
-    """A transaction was rolled back because it waited in a circle with others."""
+    """A transaction was rolled back as the victim of a deadlock."""
 
     database: str
 
 
 @fact("rds.lag", canonical=False)
 class LagSampled(Fact):
-    """What a standby or replica says of its lag, and the last record that it has applied."""
+    """The replication lag that a standby or replica reports, and the last record that it has applied."""
 
     database: str
     member: str
@@ -218,7 +217,7 @@ class Restored(Fact):
 
 @fact("rds.restore_failed")
 class RestoreFailed(Fact):
-    """A new database does not begin, since the state that it should have is not in the backups."""
+    """A new database does not start, since the state to restore is not in the backups."""
 
     database: str
     error: str

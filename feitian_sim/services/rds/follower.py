@@ -1,9 +1,9 @@
-"""Standby or read replica: it takes the redo records of the primary, writes them to its own log, and applies them.
+"""Standby or read replica: it receives the primary's redo records, writes them to its own log, and applies them.
 
-It asks the primary for what it lacks. Records that the primary does not have are given up: the pages that they changed
-are replaced by the primary's. If the primary has forgotten what the member lacks, all pages are. A copied page may be
-newer than the others, so the member can be read, and can take over, only when it has applied all that was on the
-copies.
+It requests the missing records from the primary. Records that the primary does not have are discarded: the pages that
+they changed are replaced by the primary's. If the primary no longer retains the missing records, all pages are copied. A
+copied page may be newer than the others, so the member can be read or promoted only when it has applied all records up to
+the newest copied page.
 """
 
 from __future__ import annotations
@@ -28,16 +28,16 @@ if TYPE_CHECKING:
 
 #: Pages that are copied at once.
 _COPIED_PAGES = 256
-#: A primary that was silent for so many heartbeats is asked again.
+#: After this many missed heartbeats, the follower reconnects to the primary.
 _SILENT_HEARTBEATS = 3
 
 
 class _CopyRefused(SimulatedError):
-    """The primary is none any more."""
+    """The source of the copy is no longer the primary."""
 
 
 class Follower:
-    """One life of a member while it is not primary."""
+    """One incarnation of a member while it is not primary."""
 
     def __init__(self, member: Member) -> None:
         self._member = member
@@ -59,15 +59,15 @@ class Follower:
         self._is_asking = self._is_full = False
         self._heard_ns = 0
         self._is_over = False
-        # Requests that came before those before them, or before the answer to Follow.
+        # Requests that arrived out of order, or before the reply to Follow.
         self._early: dict[int, IncomingCall] = {}
         # Requests that are answered when their records are durable.
         self._unanswered: deque[tuple[int, IncomingCall]] = deque()
         # The epoch of the primary whose pages it has copied, until they are consistent.
         self._copied_epoch = 0
-        # When the primary had sent what it had: (its last record, time).
+        # Progress marks from the primary: (its last record, the time of sending).
         self._marks: deque[tuple[int, int]] = deque()
-        #: Until then it certainly lacks no transaction.
+        #: It is certain to have all transactions committed up to this time.
         self.complete_ns = 0
         self._emitted_lsn = -1
         self._woken = CallEvent(self._sim)
@@ -75,7 +75,7 @@ class Follower:
     # Following
 
     def follow(self) -> Steps:
-        """Find the primary and ask it for its records, again whenever it is silent."""
+        """Find the primary and subscribe to its records; resubscribe whenever its heartbeats stop."""
         interval_ns = _SILENT_HEARTBEATS * self._config.heartbeat
         while not self._is_over:
             address = self._member.primary_address
@@ -90,14 +90,14 @@ class Follower:
                 self._woken = CallEvent(self._sim)
 
     def look_again(self) -> None:
-        """Another primary was found, or this member will be one."""
+        """Wake the follow loop: another primary was found, or this member is being promoted."""
         self._woken.arrived(None)
 
     def _ask(self, address: str) -> Steps:
-        """Ask a primary for its records; whether they follow."""
+        """Request a primary's records; returns whether replication has started."""
         storage, log, member = self._storage, self._storage.log, self._member
         self._epoch, self._is_asking = 0, True
-        # What has come until now will be written, or was refused.
+        # Everything received so far will be written, or was rejected.
         yield from log.durable(log.last_lsn)
         message = m.Follow(
             member.database.name,
@@ -165,7 +165,7 @@ class Follower:
         self.append(call)
 
     def durable(self) -> None:
-        """More records are durable here: say so to the primary, and apply them."""
+        """More records are durable here: acknowledge them to the primary, and apply them."""
         log = self._storage.log
         while self._unanswered and self._unanswered[0][0] <= log.durable_lsn:
             lsn, call = self._unanswered.popleft()
@@ -174,7 +174,7 @@ class Follower:
             self.applier.take(log.since(self.applier.taken_lsn) or ())
 
     def _applied(self) -> None:
-        """Something was applied, or the primary has told its state: until when is everything here?"""
+        """Advance the time up to which this follower has all commits."""
         lsn = self._storage.applied_lsn
         while self._marks and self._marks[0][0] <= lsn:
             self.complete_ns = self._marks.popleft()[1]
@@ -186,9 +186,9 @@ class Follower:
 
     @property
     def lag_ns(self) -> int:
-        """For how long at most it has lacked a transaction: since the commit of the first one that it lacks.
+        """Upper bound on the replication lag: the time since the commit of the first unapplied transaction.
 
-        While it knows of none, since the primary last told that there was none.
+        If it knows of none, the time since the primary last reported that there was none.
         """
         oldest = self.applier.oldest
         return self._sim.now - (self.complete_ns if oldest is None else min(oldest.time_ns, self._sim.now))
@@ -234,7 +234,7 @@ class Follower:
         yield from self._storage.pool.install(first, reply.images)
         return reply
 
-    # The end
+    # Promotion
 
     def finish(self, epoch: int) -> Steps:
         """This member will be primary: take no more records of others, and apply all that are here."""

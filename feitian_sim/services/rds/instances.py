@@ -1,4 +1,4 @@
-"""Instances of databases: what each database needs of ECS, and how it gets that."""
+"""Instances of databases: which ECS instances each database needs, and how they are provisioned."""
 
 from __future__ import annotations
 
@@ -43,13 +43,13 @@ class MemberInstance:
 def instances_of(database: DatabaseConfig, others: Iterable[DatabaseConfig] = ()) -> list[MemberInstance]:
     """The instances of a database: the servers, of which one is primary, then the replicas.
 
-    ``others``: those from whose backups it may be restored. It has the tables of the one that it begins with.
+    ``others``: the databases from whose backups it may be restored. A restored database has the tables of its source.
     """
     origin = origin_of(database, others)
     tables = tables_of(origin)
     disks = {"vdb": _whole_gib(database.disk or max(_MIN_DEFAULT_DISK_BYTES, initial_bytes(database, origin)))}
     if database.log_disk:
-        # Two headers stand before the log.
+        # Two headers precede the log.
         disks["vdc"] = _whole_gib(2 * database.storage.log)
     return [
         MemberInstance(MemberSettings(database, name, role == "replica", tables), disks)
@@ -71,7 +71,7 @@ class DatabaseInstances:
         self._flavours = {one.name: one.flavour_in(ecs.config.flavours) or "" for one in config.databases}
 
     def begin(self, client: InstanceClient) -> None:
-        """Order the instances."""
+        """Request the instances."""
         self._ecs.when_ready(partial(self._order, client))
 
     def _order(self, client: InstanceClient) -> None:
@@ -79,7 +79,7 @@ class DatabaseInstances:
             self._sim.call_at(max(self._sim.now, self._begin_ns(database)), self._make, client, database)
 
     def _begin_ns(self, database: DatabaseConfig) -> int:
-        """When a database is made: one that begins with another's past at that instant."""
+        """When a database is created: at once, or at its restore point if it is restored."""
         return 0 if database.restore is None else database.restore.at
 
     def _make(self, client: InstanceClient, database: DatabaseConfig) -> None:

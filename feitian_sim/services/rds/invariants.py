@@ -49,7 +49,7 @@ class Bank(Deterministic):
         raise ValueError(f"a bank has no operation {op}")
 
     def observes(self, op: str, result: object) -> bool:
-        """Reads and refusals change nothing."""
+        """Reads and rejected transfers change nothing."""
         return op in self.reads or result == _REFUSED
 
 
@@ -67,10 +67,10 @@ class _Seen(NamedTuple):
 
 
 class SerializableBank(Invariant):
-    """RD1: strict serializability, judged by the history of a bank.
+    """RD1: strict serializability, checked on the history of a bank.
 
-    A read from a replica may be as old as the replica said. A read from a restored database sees the instant to which it
-    was restored, as long as no money was moved there.
+    A read from a replica may be as stale as the replica reported. A read from a restored database sees the instant to
+    which it was restored, as long as no money was moved there.
     """
 
     id = "RD1"
@@ -84,7 +84,7 @@ class SerializableBank(Invariant):
         self._open: dict[tuple[str, int], tuple[int, load_facts.Invoked]] = {}
         self._seen: list[_Seen] = []
         self._opened: dict[str, None] = {}
-        # Of each restored database: which one it was, and the instant.
+        # By restored database: its source, and the restore point.
         self._restored: dict[str, tuple[str, int]] = {}
 
     @on("rds.restored")
@@ -108,7 +108,7 @@ class SerializableBank(Invariant):
             self._see(from_ns, None, asked, "")
 
     def _see(self, from_ns: int, to_ns: int | None, asked: Any, text: str) -> None:
-        """Note what an operation saw, and when that was so."""
+        """Record what an operation observed, and in which interval."""
         database, op = asked.key, asked.op
         result: Any = UNKNOWN
         argument: Any = None
@@ -134,7 +134,7 @@ class SerializableBank(Invariant):
         self._seen.append(_Seen(from_ns, to_ns, asked.client, database, op, argument, result))
 
     def at_end(self, now_ns: int) -> None:
-        """Judge each bank."""
+        """Check the history of each bank."""
         for from_ns, asked in self._open.values():
             self._see(from_ns, None, asked, "")
         history = History()
@@ -188,7 +188,7 @@ class MoneyIsConserved(Invariant):
 
 
 class CommitsAreKept(Invariant):
-    """RD3: a commit that was answered is in the log of every later primary."""
+    """RD3: an acknowledged commit is in the log of every later primary."""
 
     id = "RD3"
     name = "rds.no-lost-commits"
@@ -218,7 +218,7 @@ class CommitsAreKept(Invariant):
 
 
 class OnePrimaryCommits(Invariant):
-    """RD4: fencing: a primary that was replaced answers no commit any more."""
+    """RD4: fencing: a primary that was replaced acknowledges no more commits."""
 
     id = "RD4"
     name = "rds.one-primary"

@@ -1,8 +1,8 @@
-"""Lease of a database's primary in Nuwa, and the list of its members that have all committed transactions.
+"""Lease of a database's primary in Nuwa, and the in-sync set: the members that have all committed transactions.
 
-The lease is a candidate's place in an election, with a fencing token. A member that is not in the list may lack
-something, and must not become primary. Whoever changes the list must know its last version: a primary that was replaced
-cannot.
+The lease is a candidate's place in a leader election, with a fencing token. A member outside the set may be missing
+commits, and must not become primary. The set is updated by compare-and-swap on its version, so a primary that was
+replaced cannot change it.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ class PrimaryLease:
         self._resolver.follow(service_of(database), lambda addresses: on_primary(addresses[0] if addresses else ""))
 
     def _join(self) -> None:
-        """Open a session; another one when it is over."""
+        """Open a session, and a new one whenever it ends."""
         instance = self._instance
         self._sessions += 1
         self._is_open = False
@@ -84,7 +84,7 @@ class PrimaryLease:
         return ("/rds/", self._root, f"{self._root}primary/", directory_of("rds"), *map(directory_of, found))
 
     def _make(self, directories: Iterator[str]) -> None:
-        """Make the directories that are not there yet, then take part."""
+        """Create the missing directories, then campaign or register."""
         path = next(directories, "")
         if path:
             self._client.create(path, b"", lambda _: self._make(directories))
@@ -95,7 +95,7 @@ class PrimaryLease:
             self._take_part()
 
     def stand(self) -> None:
-        """Take part from now on: as a candidate, or as a replica that clients can find."""
+        """From now on campaign as a candidate, or register as a replica that clients can find."""
         self._wants = True
         if self._is_open:
             self._take_part()
@@ -115,20 +115,20 @@ class PrimaryLease:
     def holds(self) -> bool:
         """Whether this member is primary, and no other can be.
 
-        The time is asked for too: a process that was paused does what fell due before it learns that the lease is over.
+        The clock is checked too: a paused process runs its overdue callbacks before it learns that the lease has expired.
         """
         client = self._client
         return self._candidate.holds and client.lease_until_ns > client.machine.clock.monotonic_ns
 
     def announce(self) -> None:
-        """Let clients and members find the primary here."""
+        """Register this address as the primary in service discovery."""
         self._registration.register()
 
     def withdraw(self) -> None:
-        """Let nobody look for the primary here any more."""
+        """Remove this address from service discovery."""
         self._registration.withdraw()
 
-    # The members that have everything
+    # The in-sync set
 
     def read_members(self, done: Callable[[tuple[str, ...] | None, bool], object]) -> None:
         """``done(members, ok)``: those that have all committed transactions; None if the database is new."""
@@ -140,6 +140,6 @@ class PrimaryLease:
         self._members.read(found)
 
     def write_members(self, epoch: int, members: tuple[str, ...], done: Callable[[bool], object]) -> None:
-        """Replace the list, unless another primary has done so."""
+        """Replace the in-sync set, unless another primary has done so."""
         content = json.dumps({"epoch": epoch, "in_sync": members}).encode()
         self._members.write(content, lambda answer: done(answer.ok))

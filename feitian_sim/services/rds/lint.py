@@ -60,7 +60,7 @@ def databases_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
-    """Each load of a database names one that has a bank, if it needs one."""
+    """Each database load names a database that exists and has a bank if, and only if, the load needs one."""
     rds = draft.config(RdsConfig)
     if rds is None or not draft.sound(("rds",)):
         return

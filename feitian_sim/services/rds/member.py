@@ -1,8 +1,7 @@
 """Member of a database: one boot of an instance, as primary, standby or read replica.
 
-A member begins by recovering from its disks, and follows the primary until it gets the lease. A primary that is no
-longer sure of its lease answers nothing more. It begins again from its disks, as after a crash, and follows its
-successor.
+A member first recovers from its disks, and follows the primary until it wins the lease (failover). A primary that is no
+longer sure of its lease stops answering. It restarts from its disks, as after a crash, and follows its successor.
 """
 
 from __future__ import annotations
@@ -62,7 +61,7 @@ class Backups(Protocol):
         ...
 
     def restore(self, member: Member) -> Steps:
-        """Give a new database the state that its settings ask for. Raises :class:`RdsError` if there is none."""
+        """Restore a new database to the state in its settings. Raises :class:`RdsError` if that is unavailable."""
         ...
 
 
@@ -89,13 +88,13 @@ class Member:
         #: Address of the primary, as Nuwa last reported it.
         self.primary_address = ""
         self._disks: tuple[Disk, ...] = ()
-        # Whether its host gets another version.
+        # Whether it is paused for an upgrade of its host.
         self._is_paused = False
         # Called as soon as it is paused.
         self._on_paused: list[Callable[[], object]] = []
         self._has_disks = True
         self.storage: Storage
-        # One of them while the member is recovered.
+        # One of the two is set once the member has recovered.
         self._follower: Follower | None = None
         self._primary: Primary | None = None
         self.lease = PrimaryLease(
@@ -152,7 +151,7 @@ class Member:
         self.instance.owner.process(self._guarded(steps))
 
     def start(self, steps: Steps) -> None:
-        """Take steps at once. Only if they wait do they need a process."""
+        """Run steps inline. A process is created only if they wait."""
         try:
             event = next(steps)
         except StopIteration:
@@ -165,13 +164,13 @@ class Member:
         try:
             yield from steps
         except DiskClosed:
-            # The life of the server to which they belonged is over.
+            # The incarnation of the server to which they belonged has ended.
             return
         except PanguError as error:
             self._disks_lost(error)
 
     def _disks_lost(self, error: PanguError) -> None:
-        """The disks cannot be used: let another member be primary, and try again later unless another host has them."""
+        """The disks are unusable: step down, and retry later unless another host has taken them over."""
         if self._has_disks:
             self._has_disks = False
             self._end_term()
@@ -182,10 +181,10 @@ class Member:
                 pause_ns = self.database.replication.session
                 self.instance.owner.call_later(pause_ns, lambda: self.run(self._begin_anew()))
 
-    # Lives
+    # Incarnations
 
     def _begin(self) -> Steps:
-        """Begin a life: recover from the disks, then follow the primary."""
+        """Start an incarnation: recover from the disks, then follow the primary."""
         start_ns, self._has_disks, self._follower = self.sim.now, True, None
         data_disk = Disk(self.sim, self.instance.disk("vdb"))
         log_disk = Disk(self.sim, self.instance.disk("vdc")) if self.database.log_disk else data_disk
@@ -236,13 +235,13 @@ class Member:
         return 0 if self._primary is None else self._primary.gate.committed_lsn
 
     def serves(self, primary: Primary) -> bool:
-        """Whether this term as primary goes on."""
+        """Whether this term as primary is still current."""
         return self._primary is primary and self.lease.holds
 
-    # Becoming primary, and ending it
+    # Promotion and stepping down
 
     def _take_over(self, epoch: int) -> Steps:
-        """The lease was won: become primary, if nothing that has committed can be missing here."""
+        """Failover: promote this member if it is in the in-sync set."""
         self.sim.emit(PrimaryElected(self.database.name, self.name, epoch))
         members, ok = yield from self._ask(self.lease.read_members)
         follower, storage = self._follower, self.storage
@@ -280,7 +279,7 @@ class Member:
             self._backups.begin(self)
 
     def _restore(self) -> Generator[Any, Any, bool]:
-        """Begin with the state of another database; whether there was such a state."""
+        """Restore the state of another database; returns whether that succeeded."""
         assert self._backups is not None, "a database is restored from backups"
         follower, self._follower = self._follower, None
         assert follower is not None, "a member that restores is not primary yet"
@@ -295,7 +294,7 @@ class Member:
         return True
 
     def _ask(self, ask: Callable[..., object], *args: Any) -> Steps:
-        """Ask Nuwa and wait for the answer."""
+        """Send a request to Nuwa and wait for the reply."""
         answered = self.sim.event()
         ask(*args, lambda *answer: answered.succeed(answer))
         return (yield answered)
@@ -315,24 +314,24 @@ class Member:
             self.run(self._begin_anew())
 
     def _end_term(self) -> bool:
-        """Be primary no more; whether it was."""
+        """Step down; returns whether it was primary."""
         primary, self._primary = self._primary, None
         if primary is not None:
             self.sim.emit(PrimaryStopped(self.database.name, self.name, primary.epoch))
             primary.end()
-            # Its session may go on.
+            # Its session may outlive the term.
             self.lease.withdraw()
             if self._on_paused:
                 self._stop()
         return primary is not None
 
     def _begin_anew(self) -> Steps:
-        """End this life of the server, and begin another from the disks, unless it is paused."""
+        """End this incarnation of the server, and restart from the disks unless it is paused."""
         self._follower = None
         disks = self._disks
         for disk in dict.fromkeys(disks):
             yield from disk.close()
-        # Another reason to begin anew may have come meanwhile.
+        # Another restart may have been triggered meanwhile.
         if self._disks is disks and not self._is_paused:
             yield from self._begin()
 
@@ -379,7 +378,7 @@ class Member:
             done()
 
     def resume(self) -> None:
-        """Begin again, as another version of the server."""
+        """Restart with the new version of the server."""
         if self._is_paused:
             self._is_paused = False
             self.run(self._begin_anew())
@@ -416,7 +415,7 @@ class Member:
 
     @property
     def lag_ns(self) -> int | None:
-        """For how long at most it has lacked a transaction; None for the primary."""
+        """Upper bound on its replication lag; None for the primary."""
         return None if self._follower is None else self._follower.lag_ns
 
     @property

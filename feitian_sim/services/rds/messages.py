@@ -9,7 +9,7 @@ from feitian_sim.services.rds.engine.pages import PAGE_BYTES
 from feitian_sim.services.rds.engine.redo import Redo
 from feitian_sim.services.rds.statements import Statement
 
-#: Of a message beside its statements or records, and of a statement with its texts. Source: the order of MySQL's
+#: Size of a message excluding its statements or records, and of a statement with its texts. Source: roughly MySQL's
 #: packets.
 _HEADER_BYTES = 128
 _STATEMENT_BYTES = 128
@@ -17,9 +17,10 @@ _STATEMENT_BYTES = 128
 
 @record
 class Execute:
-    """Client to primary: carry out statements of a transaction, and then perhaps commit it.
+    """Client to primary: execute statements of a transaction, and then optionally commit it.
 
-    ``connection`` has one transaction at a time, whose number ``transaction`` grows. ``is_first``: it begins here.
+    ``connection`` has one transaction at a time, whose number ``transaction`` grows. ``is_first``: this message starts
+    it.
     """
 
     database: str
@@ -37,7 +38,7 @@ class Execute:
 
 @record
 class Executed:
-    """Primary to client: the results of the statements. ``is_alone``: committed while no standby had to have it."""
+    """Primary to client: the results of the statements. ``is_alone``: committed without replication to a standby."""
 
     results: tuple[Any, ...]
     is_alone: bool = False
@@ -52,7 +53,7 @@ class Executed:
 
 @record
 class Refused:
-    """Member to client: an error. ``is_open``: the transaction goes on, without the statement."""
+    """Member to client: an error. ``is_open``: only the statement failed, and the transaction stays open."""
 
     code: str
     text: str = ""
@@ -94,7 +95,7 @@ class ReadRows:
 
 @record
 class RowsRead:
-    """Member to client: results of reads, and for how long at most the member may have lacked a transaction."""
+    """Member to client: results of reads, and an upper bound on the member's replication lag."""
 
     results: tuple[Any, ...]
     lag_ns: int
@@ -199,12 +200,12 @@ class PagesCopied:
 
 @record
 class StopMembers:
-    """Operator to agent: members on your host hand over and stop. They begin again with the next agent there."""
+    """Operator to agent: the members on your host hand over and stop. They restart with the next agent there."""
 
 
 @record
 class Stopped:
-    """Agent to operator: they have."""
+    """Agent to operator: the members have stopped."""
 
 
 def refusals_in(answer: object) -> tuple[str, ...]:

@@ -1,4 +1,4 @@
-"""Metrics of databases: throughput, latency, pauses, fail-over part by part, lag of replicas, and what was lost."""
+"""Metrics of databases: throughput, latency, pauses, the phases of failover, replica lag, and lost commits."""
 
 from __future__ import annotations
 
@@ -108,7 +108,7 @@ def _lag(tables: Tables) -> Measured:
         commits = tables.settled(_COMMIT, database=name)
         for member in dict.fromkeys(replicas["member"].tolist()) if commits else ():
             applied = rows(replicas, member=member)
-            # Nobody can read a replica before it has started.
+            # A replica cannot be read before it has started.
             counts = commits["time_s"] >= applied["time_s"][0]
             committed_s = commits["time_s"][counts]
             first = np.searchsorted(np.maximum.accumulate(applied["lsn"]), commits["lsn"][counts])
@@ -125,7 +125,7 @@ def _restores_failed(tables: Tables) -> Measured:
 
 
 def _lost(tables: Tables) -> Measured:
-    """Commits that were answered, and whose records a later primary did not have when it began."""
+    """Acknowledged commits whose records a later primary did not have when it started."""
     commits = tables.columns(_COMMIT)
     if not commits:
         return None

@@ -1,8 +1,8 @@
-"""Primary of a database: it carries out transactions, and sends its redo records to the other members.
+"""Primary of a database: it executes transactions, and replicates its redo records to the other members.
 
-A commit is answered when its record is durable here and the standby has it. If the standby is silent for too long, the
-primary may go on alone. Before it answers the first commit alone, it takes the standby out of the list of members that
-may become primary.
+A commit is acknowledged when its record is durable here and the standby has it (semi-synchronous replication). If the
+standby times out, the primary may continue unreplicated. Before it acknowledges the first such commit, it removes the
+standby from the in-sync set, the members that may become primary.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from feitian_sim.services.rds.member import Member
 
 
-#: Most redo in one message.
+#: Maximum bytes of redo in one message.
 _SENT_BYTES = 1 << 20
 
 
@@ -40,7 +40,7 @@ class _Link:
         self.address = address
         self.is_replica = is_replica
         self.sent_lsn = self.acked_lsn = lsn
-        # The last record with which it had been sent all that there was: with its answer the member has caught up.
+        # The end of the log when all of it was last sent: once that is acknowledged, the member has caught up.
         self.all_sent_lsn = -1
         self.sent_ns = 0
 
@@ -60,26 +60,26 @@ class Primary:
         )
         #: The transaction of each connection.
         self._open: dict[str, Transaction] = {}
-        # Of each connection, the last transaction of which it was told that it has not committed.
+        # By connection, the last transaction whose commit status was queried; it may no longer start.
         self._denied: dict[str, int] = {}
         needs_standby = self._database.standby and self._database.when_standby_silent == "wait"
         self.gate = CommitGate(is_alone=not needs_standby)
         self.gate.durable_lsn = self._storage.log.durable_lsn
         self._links: dict[str, _Link] = {}
-        # The members that may take over, as they should be, and as they are written in Nuwa.
+        # The in-sync set (members that may take over): as desired, and as written in Nuwa.
         self._in_sync: tuple[str, ...] = (member.name,)
         self._written: tuple[str, ...] = self._in_sync
         self._is_writing = False
-        # The standby has all that was answered without it when it has this record.
+        # Once the standby has this record, it has all commits that were acknowledged without it.
         self._join_lsn = self._storage.log.last_lsn
         self._has_timer = False
-        #: Whether it begins no more transactions, since another member will be primary.
+        #: Whether it accepts no new transactions, since it is handing over to another member.
         self.is_leaving = False
 
     # Transactions
 
     def execute(self, call: IncomingCall) -> None:
-        """Carry out statements, each of which takes some of the processor's time."""
+        """Execute statements, each of which takes CPU time."""
         message: m.Execute = call.message
         config = self._database.transactions
         cpu_ns = config.statement_cpu * len(message.statements) + config.commit_cpu * message.commit
@@ -142,7 +142,7 @@ class Primary:
         try:
             lsn = yield from self._transactions.write(transaction, self.epoch)
         except RdsError as error:
-            # Nothing is written. Nobody else rolls back a transaction that has begun to commit.
+            # Nothing was written. No other path rolls back a transaction that has started to commit.
             transaction.error = error.code
             self._transactions.roll_back(transaction)
             raise
@@ -187,7 +187,7 @@ class Primary:
         call.reply(m.Fate(False))
 
     def tell_fate(self, call: IncomingCall) -> None:
-        """Tell a client whether its transaction has committed. One that has not is rolled back, and never will."""
+        """Report the commit status of a transaction. An uncommitted one is rolled back, and will never commit."""
         self._member.start(self._tell_fate(call))
 
     def _tell_fate(self, call: IncomingCall) -> Steps:
@@ -199,7 +199,7 @@ class Primary:
             self._roll_back(found)
         asking = self._transactions.begin()
         try:
-            # A commit that is under way has this row's lock until it is answered.
+            # A commit in flight holds this row's lock until it is acknowledged.
             row = yield from self._transactions.execute(asking, Select(COMMITS.name, (connection,)))
         except (RdsError, DiskClosed) as error:
             call.reply(m.Refused(READ_ONLY, str(error)))
@@ -214,7 +214,7 @@ class Primary:
     # Members that follow
 
     def admit(self, call: IncomingCall) -> None:
-        """A member wants the redo records that it lacks."""
+        """Handle a member's request for the redo records that it is missing."""
         message: m.Follow = call.message
         log = self._storage.log
         common = common_lsn(log.epochs, log.durable_lsn, message.epochs, message.last_lsn)
@@ -257,8 +257,7 @@ class Primary:
                 self._send(link)
 
     def _send(self, link: _Link, *, is_heartbeat: bool = False) -> None:
-        """Send a member what it lacks. A replica gets only what the standby has, or it could be ahead of the next
-        primary."""
+        """Send a member its missing records. A replica gets only committed ones, so it never leads the next primary."""
         log = self._storage.log
         end_lsn = self.gate.committed_lsn if link.is_replica else log.durable_lsn
         if link.sent_lsn >= end_lsn and not is_heartbeat:
@@ -291,7 +290,7 @@ class Primary:
             )
 
     def _beat(self, link: _Link) -> None:
-        """Send something at least once in each interval."""
+        """Send a heartbeat if nothing else was sent in the last interval."""
         if self._links.get(link.name) is not link or not self._member.serves(self):
             return
         due_ns = link.sent_ns + self._config.heartbeat - self._sim.now
@@ -301,7 +300,7 @@ class Primary:
         self._member.instance.owner.call_later(due_ns, self._beat, link)
 
     def _lost(self, link: _Link, _: CallError) -> None:
-        """A member does not answer. It will ask again."""
+        """Drop the link to a member that does not answer. It will resubscribe."""
         if self._links.get(link.name) is link:
             del self._links[link.name]
 
@@ -316,7 +315,7 @@ class Primary:
             return
         self.gate.standby_lsn = link.acked_lsn
         if link.name not in self._in_sync and 0 <= link.all_sent_lsn <= link.acked_lsn:
-            # It has nearly all. From now on nothing is answered without it.
+            # It has nearly caught up. From now on every commit waits for it.
             if self.gate.is_alone:
                 self.gate.is_alone, self._join_lsn = False, self.gate.durable_lsn
             if link.acked_lsn >= self._join_lsn:
@@ -349,7 +348,7 @@ class Primary:
         self._write_in_sync()
 
     def _write_in_sync(self) -> None:
-        """Write in Nuwa which members may take over, until that is as it should be."""
+        """Write the in-sync set to Nuwa, retrying until it matches the desired one."""
         if not self._is_writing and self._member.serves(self):
             self._is_writing = True
             self._member.lease.write_members(self.epoch, self._in_sync, partial(self._written_in_sync, self._in_sync))
@@ -359,14 +358,14 @@ class Primary:
         if ok:
             self._written = members
         if self._written != self._in_sync:
-            # Another primary may be there; if not, the session works again soon.
+            # There may be another primary; if not, the session recovers soon.
             self._member.instance.owner.call_later(0 if ok else SECOND, self._write_in_sync)
         elif len(members) == 1 and not self.gate.is_alone and self._member.serves(self):
             self.gate.is_alone = True
             self._sim.emit(StandbyLeft(self._database.name, self._member.name, self.epoch, self.gate.standby_lsn))
             self._advance()
 
-    # The end
+    # Stepping down
 
     def end(self) -> None:
         """This term is over: answer all that wait, without saying whether they have committed."""
@@ -375,7 +374,7 @@ class Primary:
         self.gate.open()
 
     def leave(self) -> Steps:
-        """Begin no more transactions, and wait until the standby has all that have committed."""
+        """Accept no new transactions, and wait until the standby has all committed ones."""
         self.is_leaving = True
         for transaction in list(self._open.values()):
             self._roll_back(transaction)

@@ -15,7 +15,7 @@ class DatabaseProgram:
     """Server of databases. The settings of an instance are the name of its member, one of ``members``. ``backups``: where
     there is OSS."""
 
-    #: Clients have connections to its port: it is stopped, and hands over before.
+    #: Not live-migrated, since clients have connections to its port: it hands over and is stopped.
     is_live = False
 
     def __init__(self, members: Mapping[str, MemberSettings], backups: Backups | None = None) -> None:
@@ -23,7 +23,7 @@ class DatabaseProgram:
         self._backups = backups
         # The members that run, by the ids of their instances.
         self._members: dict[str, Member] = {}
-        # What waits for the first primary of a database; None when it has served.
+        # Callbacks that wait for the first primary of a database; None once it has served.
         self._waiting: dict[str, list[Callable[[], object]] | None] = {}
 
     def begin(self, instance: RunningInstance) -> None:

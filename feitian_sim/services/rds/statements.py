@@ -19,10 +19,10 @@ class Select:
 
 @record
 class SelectRange:
-    """Read the rows from the key ``low`` up to ``high``, without that, in the order of their keys; at most ``limit``.
+    """Read at most ``limit`` rows from the key ``low`` to ``high`` (exclusive), in key order.
 
-    The result is a tuple of (key, row). ``high`` empty: up to the end of the table. Rows that others insert into the
-    range meanwhile are not kept out.
+    The result is a tuple of (key, row). ``high`` empty: up to the end of the table. Concurrent insertions into the range
+    (phantoms) are not prevented.
     """
 
     table: str

@@ -18,7 +18,7 @@ RDS = Subsystem(
     warnings="feitian_sim.services.rds.lint:WARNINGS",
     needs=("nuwa", "ecs"),
     roles={AGENT_ROLE: every_server},
-    # Its leader is the one beside the primary: that host gets another version last.
+    # Its leader is the agent on the primary's host, which is upgraded last.
     elected=(AGENT_ROLE,),
     numbers=(
         Number("rds.lag_s", "s", AGENT_ROLE, "Largest lag of the standbys and replicas on a host."),

@@ -1,8 +1,7 @@
-"""Tables of TPC-C, with their rows at the beginning.
+"""Tables of TPC-C, with their initial rows.
 
-Source: TPC Benchmark C, revision 5.11: sizes of rows in clause 1.2.1, numbers of rows in clause 4.3.3.1. Columns that
-no transaction reads are left out; their bytes count in the size of a row. Each order has 10 lines, the mean of the
-standard.
+Source: TPC Benchmark C, revision 5.11: sizes of rows in clause 1.2.1, numbers of rows in clause 4.3.3.1. Columns that no
+transaction reads are left out; their bytes count in the size of a row. Each order has 10 lines, the mean of the standard.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ from feitian_sim.services.rds.engine.tables import Table
 DISTRICTS = 10
 CUSTOMERS = 3000
 ITEMS = 100_000
-#: Orders of a district at the beginning, and the first of them that is not delivered.
+#: Initial orders of a district, and the first of them that is not delivered.
 ORDERS = 3000
 FIRST_NEW = 2101
 _LINES = 10
@@ -57,7 +56,7 @@ class _Rows:
 
 
 def customer_of(order: int) -> int:
-    """The customer of an order of the beginning."""
+    """The customer of an initial order."""
     return order * _STRIDE % CUSTOMERS + 1
 
 

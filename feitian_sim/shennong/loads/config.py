@@ -16,14 +16,14 @@ from feitian_sim.workloads.paced_config import weight
 
 
 class DashboardHistoryRatios(StrictModel):
-    """Relative frequencies of questions to Shennong."""
+    """Relative frequencies of queries to Shennong."""
 
     figure: float = weight("questions for a figure over time, each of shennong.analysis.figures in turn", 2)
     alarms: float = weight("questions for the alarms that fire", 1)
 
 
 class DashboardHistoryLoad(HistoryLoad):
-    """Users of Shennong that ask for figures and alarms, whose questions are recorded as a history."""
+    """Users of Shennong that query metrics and alarms, whose queries are recorded as a history."""
 
     kind: Literal["dashboard-history"]
     ratios: DashboardHistoryRatios = Field(

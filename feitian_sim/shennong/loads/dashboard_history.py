@@ -1,4 +1,4 @@
-"""History load of dashboards: users ask Shennong for figures over time and for the alarms that fire.
+"""History load of dashboards: users query Shennong for metrics over time and for the firing alarms.
 
 The result of ``figure`` is the time of the newest sample that has a value, in nanoseconds, or empty without one. The
 result of ``alarms`` is their number.
@@ -53,7 +53,7 @@ class DashboardHistory:
         return self._recorder.finished
 
     def draw(self, client: int, number: int, op: str, key: str) -> str:
-        """See :class:`HistoryClient`: the figure, each in turn."""
+        """See :class:`HistoryClient`: the metric, each in turn."""
         return self._figures[number % len(self._figures)] if op == "figure" and self._figures else ""
 
     def do(self, client: int, wish: PlannedOperation, ended: Ended) -> None:

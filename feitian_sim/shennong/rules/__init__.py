@@ -52,7 +52,7 @@ if TYPE_CHECKING:
     RuleConfig = RuleOptions
 else:
     _TAGGED = (Annotated[made, Tag(kind)] for kind, made in {**RULES, _OWN: OwnRule}.items())
-    #: Any rule of a scenario, told apart by ``kind``.
+    #: Any rule of a scenario, discriminated by ``kind``.
     RuleConfig = Annotated[Union[tuple(_TAGGED)], Discriminator(_form)]  # noqa: UP007
 
 

@@ -13,8 +13,8 @@ from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen, gro
 class AbsenceRule(Rule):
     """Absence: the score is the time since the subject's last sample.
 
-    One that was never heard has the whole time from its first evaluation on. Until then nothing is known of it, so that
-    an alarm from before goes on.
+    A subject that has never sent a sample gets the full limit from its first evaluation. Until then it has no score, so
+    that an inherited alarm keeps firing.
     """
 
     kind: Literal["absence"]
@@ -25,7 +25,7 @@ class AbsenceRule(Rule):
         return "s"
 
     def judge(self) -> Judge:
-        """Judge that remembers since when it knows each subject."""
+        """Evaluator that remembers when each subject first appeared."""
         return _Silence(self.limits()[0])
 
 

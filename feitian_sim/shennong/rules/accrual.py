@@ -42,7 +42,7 @@ class AccrualRule(Rule):
     )
 
     def judge(self) -> Judge:
-        """Judge that remembers the moments of each subject's intervals."""
+        """Evaluator that remembers the moments of each subject's intervals."""
         return _Suspicion(self)
 
 

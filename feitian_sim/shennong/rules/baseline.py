@@ -39,7 +39,7 @@ class BaselineRule(ComparisonRule):
     )
 
     def judge(self) -> Judge:
-        """Judge that remembers the moments of each subject."""
+        """Evaluator that remembers the moments of each subject."""
         return _Distances(self)
 
 

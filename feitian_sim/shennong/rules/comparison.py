@@ -1,4 +1,4 @@
-"""What the rules ``baseline`` and ``peers`` have in common: they compare values, and do not mind noise."""
+"""Common base of the rules ``baseline`` and ``peers``: they compare values, and ignore noise."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from pydantic import Field, model_validator
 
 from feitian_sim.shennong.rules.rule import Rule, quantity, unit_of
 
-#: Differences that mean nothing, by the end of a figure's name, in its unit. Source: own assumption, by what machines
-#: differ without a fault: 0.1 ms, 1 %, 10 MB, 1 MB/s, a tenth of a core, one of what is counted.
+#: Noise floor by the suffix of a metric's name, in its unit. Source: own assumption, by how much machines differ without
+#: a fault: 0.1 ms, 1 %, 10 MB, 1 MB/s, a tenth of a core, a count of one.
 _NOISE = {"_bytes_per_s": 1e6, "_bytes": 1e7, "_s": 1e-4, "_ratio": 0.01, "_cores": 0.1, "_count": 1.0}
 
 
 class ComparisonRule(Rule):
-    """Rule that compares values of its figure."""
+    """Rule that compares values of its metric."""
 
     noise: float | str | None = Field(
         default=None,
@@ -29,7 +29,7 @@ class ComparisonRule(Rule):
 
     @property
     def noise_level(self) -> float:
-        """The noise, in the unit of the figure. Raises ValueError for one without it."""
+        """The noise floor, in the unit of the metric. Raises ValueError for a value without that unit."""
         if self.noise is not None:
             return quantity(self.noise, unit_of(self.figure), "noise")
         return next((noise for end, noise in _NOISE.items() if self.figure.endswith(end)), 0.0)

@@ -1,7 +1,7 @@
-"""The rule ``expected``: a value beside what is usual at the same load.
+"""The rule ``expected``: a value compared with what is usual at the same load.
 
-A disk that is slow because it has much to do is well; one that is slow with little to do is failing. What is usual is
-found by regression over all peers, as in Perseus (Lu and others, FAST 2023), which finds fail-slow disks by latency and
+A disk that is slow under high load is healthy; one that is slow under low load is failing. What is usual is found by
+regression over all peers, as in Perseus (Lu and others, FAST 2023), which finds fail-slow disks by latency and
 throughput. There outliers are taken out before the fit. Here the fit is the one with the least absolute residuals, which
 outliers hardly move: a polynomial by iteratively reweighted least squares (Schlossmacher, JASA 68, 1973). It is fitted to
 the logarithms of the values, which must be positive.
@@ -22,7 +22,7 @@ from feitian_sim.shennong.rules.rule import Floats, Ints, Judge, Rule, Seen
 _ROUNDS = 12
 #: Residuals under this share of the value have the same weight.
 _LEAST_RESIDUAL = 1e-3
-#: Peers to which a polynomial is fitted; of more only some are taken.
+#: Maximum number of peers to which a polynomial is fitted; larger groups are subsampled.
 _ENOUGH = 2000
 #: Makes the fit unique where all peers have the same load.
 _RIDGE = 1e-9
@@ -56,11 +56,11 @@ class ExpectedRule(Rule):
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """Both."""
+        """The metric and its load."""
         return self.figure, self.load
 
     def judge(self) -> Judge:
-        """Judge that remembers only which subjects are peers."""
+        """Evaluator that remembers only which subjects are peers."""
         return _Regression(self)
 
 
@@ -109,7 +109,7 @@ def _polynomial(factors: Floats, powers: Floats, codes: Ints) -> Floats:
 
 
 def _thinned(codes: Ints) -> Ints:
-    """The places of equally spaced members of each group, so many that more would hardly change the fit."""
+    """The positions of equally spaced members of each group, enough that more would hardly change the fit."""
     order, sizes = np.argsort(codes, kind="stable"), np.bincount(codes)
     rank = np.arange(len(codes)) - (np.cumsum(sizes) - sizes)[codes[order]]
     chosen: Ints = order[rank % (sizes // _ENOUGH + 1)[codes[order]] == 0]
@@ -117,7 +117,7 @@ def _thinned(codes: Ints) -> Ints:
 
 
 def _solved(matrix: Floats, sides: Floats) -> Floats:
-    """Solve the normal equations of each group (last axis) by elimination; the bits of numpy's solvers are not steady."""
+    """Solve the normal equations of each group (last axis) by elimination; numpy's solvers are not reproducible."""
     size = len(matrix)
     # A group without members has zeros alone.
     ridge = np.where(matrix[0, 0] > 0, _RIDGE * matrix[0, 0], 1.0)

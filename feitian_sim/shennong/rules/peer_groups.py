@@ -36,7 +36,7 @@ def numbered(keys: Iterable[Key]) -> tuple[list[Key], Ints]:
 
 
 def medians(values: Floats, codes: Ints) -> tuple[Floats, Ints]:
-    """For each subject the median of its group, and how many values that is of; values that are NaN are left out."""
+    """For each subject the median of its group, and the number of values in it; NaN values are left out."""
     order = np.lexsort((values, codes))
     there = np.bincount(codes, weights=~np.isnan(values)).astype(np.int64)
     sizes = np.bincount(codes)

@@ -1,4 +1,4 @@
-"""The rule ``peers``: a value beside those of the subject's peers at the same time."""
+"""The rule ``peers``: a value compared with those of the subject's peers at the same time."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ class PeersRule(ComparisonRule):
         return "ratio" if self.measure == "ratio" else ""
 
     def judge(self) -> Judge:
-        """Judge that remembers only which subjects are peers."""
+        """Evaluator that remembers only which subjects are peers."""
         return _Comparison(self)
 
 

@@ -19,11 +19,11 @@ class RateRule(Rule):
 
     @property
     def unit(self) -> str:
-        """Unit of the figure, per second."""
+        """Unit of the metric, per second."""
         return _PER_SECOND.get(unit_of(self.figure), "")
 
     def judge(self) -> Judge:
-        """Judge that remembers the last sample of each subject."""
+        """Evaluator that remembers the last sample of each subject."""
         return _Changes()
 
 

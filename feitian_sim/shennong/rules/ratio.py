@@ -1,4 +1,4 @@
-"""The rule ``ratio``: one figure over another."""
+"""The rule ``ratio``: one metric over another."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from feitian_sim.shennong.rules.rule import Floats, Judge, Rule, Seen
 
 
 class RatioRule(Rule):
-    """Ratio of two figures: the score is the value of the first over that of the second."""
+    """Ratio of two metrics: the score is the value of the first over that of the second."""
 
     kind: Literal["ratio"]
     over: str = Field(
@@ -26,11 +26,11 @@ class RatioRule(Rule):
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """Both."""
+        """The numerator and the denominator."""
         return self.figure, self.over
 
     def judge(self) -> Judge:
-        """Judge without a memory."""
+        """Stateless evaluator."""
         return _Ratios()
 
 

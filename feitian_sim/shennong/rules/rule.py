@@ -1,7 +1,7 @@
-"""The contract of alarm rules: a rule gives each subject a score, and an alarm is raised by what the score does.
+"""The contract of alarm rules: a rule gives each subject a score, and the score raises and resolves alarms.
 
-The kinds of rules differ in their scores alone: the value itself, the time without a sample, the distance from the peers.
-The options here are common to all: a limit, a time for which it must have been passed, hysteresis, groups and silences
+The kinds of rules differ only in their scores: the value itself, the time without a sample, the distance from the peers.
+The options here are common to all: a limit, the time for which it must be exceeded, hysteresis, grouping and inhibition
 (:mod:`feitian_sim.shennong.alarms`). Rules are pure. They see all subjects at once, as columns.
 """
 
@@ -25,9 +25,9 @@ Item = TypeVar("Item", np.float64, np.int64, np.bool_)
 
 @dataclass(frozen=True, slots=True)
 class Subjects:
-    """The subjects of a figure. Each column has a row for each of them.
+    """The subjects of a metric. Each column has a row for each of them.
 
-    A subject keeps its row. One that is new has its row after all others.
+    A subject keeps its row. New subjects are appended.
     """
 
     #: ``r3/m12``, ``r3/m12/d0`` or ``pangu.chunkserver@r3/m12``.
@@ -45,24 +45,24 @@ class Subjects:
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """Samples that a rule judges at one evaluation: a row for each subject that its ``where`` selects.
+    """The input of one evaluation of a rule: a row of samples for each subject that its ``where`` selects.
 
-    ``subjects`` is the same object as long as they are the same.
+    ``subjects`` is the same object as long as the subjects do not change.
     """
 
     now_ns: int
     subjects: Subjects
-    #: For each of the rule's figures, the samples since the last evaluation; NaN where none has arrived.
+    #: For each of the rule's metrics, the samples since the last evaluation; NaN where none has arrived.
     values: tuple[Floats, ...]
     #: When the last sample of each subject arrived; 0 where there was none yet.
     heard_ns: Ints
 
 
 class Judge(Protocol):
-    """A rule at work, with what it remembers of earlier samples."""
+    """Evaluator of a rule, with its state from earlier samples."""
 
     def scores(self, seen: Seen) -> Floats:
-        """The score of each subject; NaN where the rule cannot tell."""
+        """The score of each subject; NaN where it is undefined."""
         ...
 
 
@@ -157,7 +157,7 @@ class RuleOptions(StrictModel):
 
     @property
     def figures(self) -> tuple[str, ...]:
-        """The figures that it needs. All have the same subjects, or are of the subjects' machines."""
+        """The metrics that it needs. All have the same subjects, or are of the subjects' machines."""
         return (self.figure,)
 
 
@@ -167,7 +167,7 @@ class Rule(RuleOptions):
 
     @abstractmethod
     def judge(self) -> Judge:
-        """A new judge, which has seen nothing."""
+        """A new evaluator with empty state."""
 
     @property
     def unit(self) -> str:
@@ -175,7 +175,7 @@ class Rule(RuleOptions):
         return ""
 
     def limits(self) -> tuple[float, float]:
-        """The limit at which the condition begins, and the one at which a firing alarm ends.
+        """The limit at which the condition starts to hold, and the one at which a firing alarm resolves.
 
         Raises ValueError for a limit without the unit of the score.
         """
@@ -196,7 +196,7 @@ class Rule(RuleOptions):
 
 
 def unit_of(figure: str) -> str:
-    """The unit of a figure, which is the end of its name."""
+    """The unit of a metric, from the suffix of its name."""
     ends = {"_bytes_per_s": "B/s", "_per_s": "per_s", "_bytes": "B", "_s": "s", "_ratio": "ratio"}
     return next((unit for end, unit in ends.items() if figure.endswith(end)), "")
 
@@ -210,7 +210,7 @@ def quantity(given: float | str, unit: str, key: str) -> float:
 
 
 def grown(column: npt.NDArray[Item], count: int, fill: float) -> npt.NDArray[Item]:
-    """A judge's column with ``count`` rows: those of new subjects hold ``fill``."""
+    """An evaluator's column extended to ``count`` rows: those of new subjects hold ``fill``."""
     if len(column) == count:
         return column
     assert len(column) < count, f"{len(column)} subjects have become {count}: a subject keeps its row"

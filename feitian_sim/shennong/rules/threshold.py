@@ -8,17 +8,17 @@ from feitian_sim.shennong.rules.rule import Floats, Judge, Rule, Seen, unit_of
 
 
 class ThresholdRule(Rule):
-    """Threshold: the score is the value of the figure, in its unit."""
+    """Threshold: the score is the value of the metric, in its unit."""
 
     kind: Literal["threshold"]
 
     @property
     def unit(self) -> str:
-        """Unit of the figure."""
+        """Unit of the metric."""
         return unit_of(self.figure)
 
     def judge(self) -> Judge:
-        """Judge without a memory."""
+        """Stateless evaluator."""
         return _Values()
 
 

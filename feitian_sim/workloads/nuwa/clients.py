@@ -1,8 +1,7 @@
 """Load of Nuwa clients: each has a session, and reads and writes files of the load's directory.
 
-The load records what was acknowledged, so that it can check that nothing acknowledged is lost: for each file the newest
-version that any client was told it had written, and every file that a client was told it had created. At the end of the
-run they are looked up in the state of the servers.
+The load records what was acknowledged, so that it can check that none of it is lost: the newest acknowledged version of
+each file, and every acknowledged creation. At the end of the run they are looked up in the state of the servers.
 """
 
 from __future__ import annotations
@@ -61,7 +60,7 @@ class NuwaClients:
             limit=config.limit,
             max_in_flight=config.max_in_flight,
         )
-        # Sessions exist from the beginning, as for a service that has been used for long.
+        # Sessions exist from the start, as in a long-running service.
         for number in range(self._count):
             self._clients.append(self._client(number))
         for client in self._clients:

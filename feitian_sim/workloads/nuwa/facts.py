@@ -48,7 +48,7 @@ class LockHeld(Fact):
 
 @fact("nuwa.resource_touched", canonical=False)
 class ResourceTouched(Fact):
-    """A resource protected by a lock was used with a fencing token, and accepted it or refused it as outdated."""
+    """A resource protected by a lock was used with a fencing token, and accepted it or rejected it as outdated."""
 
     load: str
     lock: str

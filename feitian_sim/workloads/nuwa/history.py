@@ -1,9 +1,9 @@
 """History load of Nuwa clients: each writes values that no other client writes, and its answers are recorded.
 
-``put``, ``cas``, ``create``, ``delete``, ``fresh`` and ``stat`` are linearizable. ``get`` is answered by the client's
-own server and never returns an older state than before. ``ephemeral`` creates a file of the client's own that is
-deleted with its session. ``take`` deletes a shared ephemeral file, and creates it again in the client's own session.
-``watch`` reads and asks for one notification.
+``put``, ``cas``, ``create``, ``delete``, ``fresh`` and ``stat`` are linearizable. ``get`` is answered by the client's own
+server and never returns an older state than before. ``ephemeral`` creates a file of the client's own that is deleted with
+its session. ``take`` deletes a shared ephemeral file, and creates it again in the client's own session. ``watch`` reads
+and sets a one-time watch.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import Ended, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.nuwa.config import NuwaHistoryLoad
 
-#: Refusals that are results, because they say what the state was.
+#: Error codes that count as results, because they reveal the state.
 _TELLING = ("no-node", "exists", "bad-version", "not-empty")
 
 

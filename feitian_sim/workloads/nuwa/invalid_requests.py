@@ -1,4 +1,4 @@
-"""Wrong requests to Nuwa. The fixture is a directory with one file."""
+"""Invalid requests to Nuwa. The fixture is a directory with one file."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ class NuwaTenant(Tenant):
         return answer.value
 
     def make(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. The fixture is there since before time 0."""
+        """See :class:`Tenant`. The fixture exists since before time 0."""
         yield from ()
         return str((("there",), _RIGHT, 0))
 
@@ -94,7 +94,7 @@ class NuwaTenant(Tenant):
                 yield wrong(f"write more than {what} may have", "too-large", ask, "put", file, bytes(limit + 1))
 
     def _below_ephemeral(self) -> Steps:
-        """Both changes are of one session, so the file is there when the second one is judged."""
+        """Both changes use one session, so the ephemeral file exists when the second one is validated."""
         client = yield from self._session()
         path = f"/{self.new_name()}"
         for created in (path, f"{path}/file"):

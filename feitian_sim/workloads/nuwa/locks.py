@@ -144,7 +144,7 @@ class LockClient:
         self._end: Timer | None = None
         self._lock: Lock | None = None
         self._held_ns = -1
-        # Since when it has been waiting for a lock; waiting goes on when its session ends. -1: it wants none.
+        # Since when it has been waiting for a lock, across sessions. -1: it is not waiting.
         self._wants_ns = -1
         self._begin_session()
 

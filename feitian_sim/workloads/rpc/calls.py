@@ -73,7 +73,7 @@ class RpcServer:
         self.registration: Registration | None = None
         self._leaving = False
         self.daemon = Daemon(machine, f"{load.name}/{name}@{machine.name}", RPC_ROLE, self._boot)
-        # It is no part of the platform, so nobody else would install it.
+        # It is not part of the platform, so no deployment would install it.
         self.daemon.release = ORIGINAL
         self.daemon.start()
 
@@ -325,7 +325,7 @@ class RpcProcesses:
         return registration
 
     def _move(self) -> None:
-        """The oldest server ends, and another begins on the next machine."""
+        """Stop the oldest server, and start another on the next machine."""
         discovery = self.config.discovery
         assert discovery is not None, "only servers that are found by name move"
         assert discovery.move_every is not None, "they move at intervals"

@@ -18,7 +18,7 @@ class Called(Fact):
 
 @fact("kuafu.server_began", canonical=False, detail=True)
 class ServerBegan(Fact):
-    """A server process of an rpc load begins to register under its service's name."""
+    """A server process of an rpc load starts to register under its service's name."""
 
     service: str
     address: str
@@ -36,7 +36,7 @@ class ServerOver(Fact):
 
 @fact("kuafu.rpc_run", canonical=False, detail=True)
 class RpcRun(Fact):
-    """A server process of an rpc load begins to serve a request; ``repeatable``: running it twice does no harm."""
+    """A server process of an rpc load starts to serve a request; ``repeatable``: the request is idempotent."""
 
     load: str
     number: int
@@ -59,7 +59,7 @@ class InboxFilled(Fact):
 
 @fact("kuafu.rpc_begun", canonical=False, detail=True)
 class RpcBegun(Fact):
-    """A call of an rpc load has begun. It must have ended at ``until_ns``."""
+    """A call of an rpc load has started. Its deadline is ``until_ns``."""
 
     load: str
     number: int
@@ -82,7 +82,7 @@ class RpcEnded(Fact):
 
 @fact("kuafu.server_held", canonical=False)
 class ServerHeld(Fact):
-    """At the end of a run: the most request bytes that a server process of an rpc load ever held, and calls served."""
+    """At the end of a run: the peak request bytes that a server process of an rpc load held, and calls served."""
 
     load: str
     server: str
@@ -92,7 +92,7 @@ class ServerHeld(Fact):
 
 @fact("kuafu.server_moved")
 class ServerMoved(Fact):
-    """A server of an rpc load ended on one machine, and another began on the next."""
+    """A server of an rpc load stopped on one machine, and another started on the next."""
 
     load: str
     origin: str

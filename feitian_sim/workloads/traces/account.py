@@ -1,4 +1,4 @@
-"""Accounting of a trace's rows: every row is kept or dropped for a named reason; bad rows are refused or dropped."""
+"""Accounting of a trace's rows: every row is kept or dropped for a named reason; bad rows are rejected or dropped."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class BadRowError(Exception):
 class TraceAccount:
     """Counts of rows and jobs in one or several files, and the bad rows.
 
-    ``keep_going``: rows that do not parse are dropped and counted; otherwise the files are refused, with the first ten
+    ``keep_going``: rows that do not parse are dropped and counted; otherwise the files are rejected, with the first ten
     such rows in the message.
     """
 

@@ -1,6 +1,6 @@
-"""Reader of the inference services of Alibaba's cluster-trace-gpu-v2025: instances of applications, with anti-affinity.
+"""Reader of the inference services of Alibaba's cluster-trace-gpu-v2025: instances with anti-affinity.
 
-Instances that were there when the trace began arrive at its time 0. Shares of network cards and disks are not read.
+Instances that existed when the trace started arrive at its time 0. Shares of NICs and disks are not read.
 """
 
 from __future__ import annotations

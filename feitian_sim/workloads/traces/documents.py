@@ -20,7 +20,7 @@ class BadDocumentError(Exception):
 
 
 def read_document(path: Path, account: TraceAccount) -> Any:
-    """The document, or None when it is bad and reading goes on. Raises ScenarioError otherwise."""
+    """The document, or None if it is bad and reading continues. Raises ScenarioError otherwise."""
     try:
         with open_text(path) as text:
             content = text.read()

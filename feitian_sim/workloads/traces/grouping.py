@@ -1,4 +1,4 @@
-"""Grouping of a trace's rows into jobs: edges through dropped tasks are joined, circular graphs refused.
+"""Grouping of a trace's rows into jobs: edges through dropped tasks are joined, cyclic graphs are dropped.
 
 Rows of one job are adjacent in every published file, so only one job at a time is in memory. If a job's name appears
 again later, its first part is no longer in memory: the later rows are dropped and counted.

@@ -15,14 +15,13 @@ class InstanceRequest:
     name: str
     millicores: int
     memory_bytes: int
-    #: Thousandths of GPUs: below 1000 a share of one card, otherwise whole cards; and the models of which they may be,
-    #: if not any.
+    #: Thousandths of GPUs: below 1000 a share of one GPU, otherwise whole GPUs; and the allowed models (empty: any).
     gpu_thousandths: int = 0
     gpu_models: tuple[str, ...] = ()
     #: Instances of one application, and how many of them may share a host; 0: any number.
     group: str = ""
     at_most_per_host: int = 0
-    #: Instances that one tenant asked for together.
+    #: Instances that one tenant requested together.
     batch: str = ""
     #: Times since arrival, each with the thousandths of cores in use from then on; empty where the trace has none.
     demand: tuple[tuple[int, int], ...] = ()

@@ -22,8 +22,7 @@ class TraceTask:
     #: Memory request of one instance: a share of a machine (millionths), or bytes; 0 where the trace gives none.
     memory_ppm: int = 0
     memory_bytes: int = 0
-    #: GPUs of one instance, in thousandths: whole ones, or a share of one; and the models of which they may
-    #: be, if not any.
+    #: GPUs of one instance, in thousandths: whole ones, or a share of one; and the allowed models (empty: any).
     gpu_thousandths: int = 0
     gpu_models: tuple[str, ...] = ()
     parents: tuple[int, ...] = ()

@@ -58,7 +58,7 @@ def table_rows(
     ScenarioError when there is nothing to read.
     """
     lines = _Lines(path, account)
-    #: Position of each column in the header; None for an optional or unread one that it lacks.
+    #: Position of each column in the header; None for an optional or unread one that is missing.
     order: list[int | None] | None = None
     least, most = len(columns), len(columns) + len(optional)
     empty = True

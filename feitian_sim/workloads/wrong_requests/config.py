@@ -12,7 +12,7 @@ from feitian_sim.workloads.paced_config import Load
 
 
 class WrongRequestsLoad(Load):
-    """A tenant sends requests that a service must refuse, and looks whether they have left an effect."""
+    """A tenant sends requests that a service must reject, and checks that they have had no effect."""
 
     kind: Literal["wrong-requests"]
     #: A subsystem that declares ``invalid_requests``; ``scenario/load_kinds.py`` fills in the choices.

@@ -1,4 +1,4 @@
-"""Facts of the load of wrong requests, for checkers."""
+"""Facts of the load of invalid requests, for checkers."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("wrong_requests.tried", canonical=False, detail=True)
 class StepTried(Fact):
-    """A tenant has begun a try of a step. ``before``: the error of the try before; empty for the first."""
+    """A tenant has started an attempt of a step. ``before``: the error of the previous attempt; empty for the first."""
 
     load: str
     step: str
@@ -16,15 +16,17 @@ class StepTried(Fact):
 
 @fact("wrong_requests.decided", canonical=False, detail=True)
 class StepDecided(Fact):
-    """A step is not tried again."""
+    """A step has a conclusive result, and is not retried."""
 
     load: str
 
 
 @fact("wrong_requests.answered", canonical=False, detail=True)
 class WrongRequestAnswered(Fact):
-    """A wrong request has ended. ``code``: of its refusal; empty if it was carried out. ``expected``: the right codes,
-    separated by spaces."""
+    """An invalid request has ended.
+
+    ``code``: its error code; empty if it was executed. ``expected``: the correct codes, separated by spaces.
+    """
 
     load: str
     request: str
@@ -35,7 +37,7 @@ class WrongRequestAnswered(Fact):
 
 @fact("wrong_requests.fixture_read", canonical=False, detail=True)
 class FixtureRead(Fact):
-    """A tenant has read its fixture after its wrong requests: what it had ``made``, and what it has ``found``."""
+    """A tenant has read its fixture after its invalid requests: what it had ``made``, and what it has ``found``."""
 
     load: str
     made: str

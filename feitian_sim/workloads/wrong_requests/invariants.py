@@ -1,4 +1,4 @@
-"""Invariants of all services of tenants: wrong requests are refused, and processes can be vacated for maintenance."""
+"""Invariants of all tenant services: invalid requests are rejected, and processes can be drained for maintenance."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class _Evacuation(Protocol):
 
 
 class WrongRequestsAreRefused(Invariant):
-    """TN1: judged by the tables of the load ``wrong-requests``."""
+    """TN1: checked against the tables of the load ``wrong-requests``."""
 
     id = "TN1"
     name = "tenants.invalid-requests-rejected"
@@ -40,7 +40,7 @@ class WrongRequestsAreRefused(Invariant):
 
 
 class RefusalsLeaveNothing(Invariant):
-    """TN2: judged by what a tenant reads after its wrong requests."""
+    """TN2: checked against what a tenant reads after its invalid requests."""
 
     id = "TN2"
     name = "tenants.rejections-have-no-effect"
@@ -80,11 +80,11 @@ class EndsInTime(Invariant):
         self._open: dict[str, tuple[int, str]] = {}
 
     def settled(self, now_ns: int) -> bool:
-        """All has ended."""
+        """Whether all work has ended."""
         return not self._open
 
     def at_end(self, now_ns: int) -> None:
-        """Judge what has not ended."""
+        """Check the work that has not ended."""
         for began_ns, what in self._open.values():
             waited_ns = now_ns - max(began_ns, self._healed_ns)
             if waited_ns >= self._bound_ns and not self._recoverable.why_not():
@@ -92,7 +92,9 @@ class EndsInTime(Invariant):
 
 
 class RefusalsCome(EndsInTime):
-    """TN3: a server that answers a wrong request with an internal error, or keeps its locks, is tried for ever."""
+    """TN3: detects endless retries, as when a server answers an invalid request with an internal error or keeps its
+    locks.
+    """
 
     id = "TN3"
     name = "tenants.invalid-requests-answered"
@@ -111,7 +113,7 @@ class RefusalsCome(EndsInTime):
 
 
 class VacatingEnds(EndsInTime):
-    """TN4: judged by the operator of the load ``maintenance``, for machines of the core."""
+    """TN4: checked against the operator of the load ``maintenance``, for machines of the core."""
 
     id = "TN4"
     name = "tenants.evacuations-finish"

@@ -1,4 +1,4 @@
-"""The load that takes a tenant through its steps, and publishes what came of them."""
+"""The load that runs a tenant's steps, and emits their results."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from feitian_sim.workloads.wrong_requests.config import WrongRequestsLoad
 from feitian_sim.workloads.wrong_requests.facts import FixtureRead, StepDecided, StepTried, WrongRequestAnswered
 from feitian_sim.workloads.wrong_requests.tenant import OVERTAKEN, Tenant, WrongRequest
 
-#: Pause before a step is tried again.
+#: Delay before a step is retried.
 _AGAIN_NS = 300 * MILLISECOND
 
 
 class WrongRequests:
-    """Load of wrong requests: a tenant that sends one request at a time."""
+    """Load of invalid requests: a tenant that sends one request at a time."""
 
     def __init__(self, config: WrongRequestsLoad, name: str) -> None:
         self.config = config
@@ -64,7 +64,7 @@ class WrongRequests:
             self._sim.trace(WrongRequestAnswered, self.name, request.name, request.expected, code, text)
 
     def _decided(self, step: str, steps: Callable[[], Steps], decides: Callable[[str], bool]) -> Generator[Any, Any, Any]:
-        """Try a step until it succeeds, or fails with a code that decides; returns its result or that error."""
+        """Retry a step until it succeeds or fails with a conclusive code; returns its result or that error."""
         before = ""
         while True:
             self._sim.trace(StepTried, self.name, step, before)

@@ -1,4 +1,4 @@
-"""Tenant: the fixture and the table of wrong requests of one service."""
+"""Tenant: the fixture and the table of invalid requests of one service."""
 
 from __future__ import annotations
 
@@ -13,19 +13,19 @@ from feitian_sim.kuafu import Endpoint
 from feitian_sim.runtime.service_error import ServiceError
 from feitian_sim.workloads.context import LoadContext
 
-#: In place of a code: something else has happened meanwhile, so that the request was not wrong any more.
+#: In place of a code: a concurrent change has made the request valid.
 OVERTAKEN = "overtaken"
 
 
 @dataclass(frozen=True, slots=True)
 class WrongRequest:
-    """Row of a table. ``send()`` raises a :class:`ServiceError` if the request is refused."""
+    """Row of a table. ``send()`` raises a :class:`ServiceError` if the request is rejected."""
 
     name: str
-    #: The right codes, separated by spaces.
+    #: The correct error codes, separated by spaces.
     expected: str
     send: Callable[[], Steps]
-    #: Codes after which it is tried again, beside those of its service.
+    #: Codes after which it is retried, in addition to those of its service.
     undecided: tuple[str, ...] = ()
 
 
@@ -39,7 +39,7 @@ def wrong(
 class Tenant(ABC):
     """Tenant of one service. ``name``: that of its load."""
 
-    #: Codes that faults can give to any request. They decide nothing.
+    #: Inconclusive codes, which faults can cause for any request.
     undecided: ClassVar[tuple[str, ...]]
 
     def __init__(self, context: LoadContext, name: str) -> None:
@@ -84,7 +84,7 @@ class Tenant(ABC):
 
 
 def error_of(steps: Steps) -> Generator[Any, Any, ServiceError | None]:
-    """Take steps; returns the error that has ended them, if any."""
+    """Run steps; returns the error that ended them, if any."""
     try:
         yield from steps
     except ServiceError as error:

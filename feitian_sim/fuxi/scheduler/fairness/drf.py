@@ -10,9 +10,10 @@ from feitian_sim.fuxi.scheduler.fairness.policy import FairnessPolicy, Party
 
 
 class DrfFairness(FairnessPolicy):
-    """Dominant resource fairness (Ghodsi et al., NSDI 2011): the party with the smallest dominant share goes first,
-    which is its share of the cluster in the resource of which it has most. No party gains by asking for more than it
-    needs, none envies another, and none would be better off with an equal part of every resource.
+    """Dominant resource fairness (Ghodsi et al., NSDI 2011): the smallest dominant share goes first.
+
+    A party's dominant share is its largest share of any resource of the cluster. No party gains by requesting more than
+    it needs, none envies another, and none would be better off with an equal part of every resource.
     """
 
     kind: Literal["drf"] = "drf"

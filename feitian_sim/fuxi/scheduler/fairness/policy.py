@@ -30,7 +30,7 @@ class Party:
         self.totals = totals
         #: A group's minimum quota; empty of an application or user.
         self.minimum = minimum
-        #: What is reserved for it, less what it is giving back: ``used`` will change by so much.
+        #: Resources reserved for it, less those it is returning: the pending change of ``used``.
         self.changing = [0] * len(used)
         #: The policy's last key, None once the use has changed, and for which size of the cluster it was computed.
         self.known: float | None = None

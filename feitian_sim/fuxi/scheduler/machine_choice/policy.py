@@ -28,7 +28,7 @@ class Cluster(Protocol):
 
     @property
     def stream(self) -> Stream:
-        """Draws of the policy's own."""
+        """The policy's own random stream."""
 
 
 class MachineChoice(StrictModel):

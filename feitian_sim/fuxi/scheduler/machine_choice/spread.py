@@ -26,7 +26,7 @@ class SpreadChoice(MachineChoice):
         raise AssertionError("every machine stands on a level")
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
-        """As many as take it to the next level."""
+        """As many units as bring the machine down to the next level."""
         free, capacity = cluster.index.free(machine), cluster.index.capacity(machine)
         floor = cluster.index.level(machine)
         most = fit

@@ -11,8 +11,11 @@ from feitian_sim.fuxi.scheduler.machine_choice.policy import Cluster, MachineCho
 
 
 class TwoChoicesChoice(MachineChoice):
-    """Of a few machines drawn the one on the highest level of free share (Mitzenmacher, IEEE TPDS 2001; batch
-    sampling of Sparrow, SOSP 2013): nearly as even as ``spread`` without looking at all machines."""
+    """Power of two choices: the emptiest of a few randomly drawn machines, by level of free share.
+
+    Nearly as even as ``spread`` without scanning all machines (Mitzenmacher, IEEE TPDS 2001; batch sampling of Sparrow,
+    SOSP 2013).
+    """
 
     kind: Literal["two-choices"] = "two-choices"
     choices: int = Field(

@@ -8,7 +8,7 @@ from feitian_sim.fuxi.scheduler.victim_choice.policy import PreemptionPolicy, Vi
 
 
 class LatestFirst(PreemptionPolicy):
-    """The application that was submitted last goes first: it has done the least so far, so the least is done twice."""
+    """The most recently submitted application goes first: it has done the least work, so the least is redone."""
 
     kind: Literal["latest"] = "latest"
 

@@ -1,8 +1,8 @@
-"""The contract of preemption policies: which units on a machine end first when some must.
+"""The contract of preemption policies: which units on a machine are preempted first.
 
-Which units may be preempted at all is not decided here (see :mod:`..preemption`): units of lower priority in the group
-that asks, then units of groups that use more than their minimum. The policy puts these in order; a unit of lower
-priority always goes before one of higher priority.
+Which units may be preempted at all is not decided here (see :mod:`..preemption`): units of lower priority in the
+requesting group, then units of groups that use more than their minimum. The policy sorts these; a unit of lower priority
+always goes before one of higher priority.
 """
 
 from __future__ import annotations

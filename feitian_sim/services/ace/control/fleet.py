@@ -1,7 +1,7 @@
-"""Fleet: the instances of one application at ECS. Each is made, kept in the list that routers read, and deleted.
+"""Fleet: the instances of one application at ECS. Each is created, listed for the routers, and deleted.
 
-The record of an instance is durable before ECS is asked for it, and its name is the token of the request. So the next
-control server goes on with the same instance, and never makes a second one.
+The record of an instance is durable before it is requested from ECS, and its name is the idempotency token of the
+request. So the next control server continues with the same instance, and never creates a second one.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Instances(Protocol):
 
     @property
     def run(self) -> Callable[..., Generator[Any, Any, str]]:
-        """Makes an instance and starts it; returns its id."""
+        """Creates an instance and starts it; returns its id."""
         ...
 
     def change(self, instance: str, change: Any, *, waits: bool = True) -> Steps:
@@ -39,8 +39,8 @@ class Instances(Protocol):
 class Fleet:
     """The instances of one application in one term.
 
-    ``made(name, then)`` is called when ECS has made one, and calls ``then()`` when that is noted; ``gone(name)`` when one
-    is deleted.
+    ``made(name, then)`` is called when ECS has created an instance, and calls ``then()`` when that is recorded;
+    ``gone(name)`` is called when one is deleted.
     """
 
     def __init__(
@@ -62,28 +62,28 @@ class Fleet:
         self._image = image
         self._made = made
         self._gone = gone
-        # Of each instance: the event that it is to leave.
+        # By instance: the event that triggers its removal.
         self._leaving: dict[str, Any] = {}
         # Instances that are in the list.
         self._listed: dict[str, str] = {}
 
     def begin(self, instance: AppInstance) -> None:
-        """Make an instance, or go on with one that an earlier control server has made."""
+        """Create an instance, or resume managing one that an earlier control server has created."""
         self._leaving[instance.name] = self._sim.event()
         if instance.address:
-            # It is in the list, unless the control server before this one has ended meanwhile.
+            # It is in the list, unless the previous control server ended before it was added.
             self.enlist(instance.name, instance.address)
         if instance.is_leaving:
             self.leave(instance.name)
         self._owner.process(self._life(instance))
 
     def leave(self, name: str) -> None:
-        """Take an instance away."""
+        """Drain and delete an instance."""
         if not self._leaving[name].triggered:
             self._leaving[name].succeed()
 
     def enlist(self, name: str, address: str) -> None:
-        """An instance serves at this address: let routers know."""
+        """Publish the address of a serving instance to the routers."""
         if self._leaving[name].triggered:
             return
         self._listed[name] = address
@@ -95,7 +95,7 @@ class Fleet:
 
         def compared(answer: Answer) -> None:
             if (not answer.ok or answer.value != content) and self._listed.get(name) == address:
-                # Made anew, since routers watch the names in the list.
+                # Delete and recreate the entry, since routers watch the names in the list.
                 self._nuwa.delete(path, lambda _: self.enlist(name, address))
 
         self._nuwa.create(path, content, written)
@@ -116,7 +116,7 @@ class Fleet:
         self._gone(name)
 
     def _order(self, instance: AppInstance) -> Generator[Any, Any, bool]:
-        """Have ECS make an instance; False if it is to leave before there is room for it."""
+        """Request an instance from ECS; False if it is removed before there is capacity for it."""
         application, is_refused = self._config.name, False
         while True:
             try:
@@ -138,7 +138,7 @@ class Fleet:
                     return False
                 yield self._sim.timeout(_RETRY_NS)
             else:
-                # Before it can be deleted: ECS would make another one of the same name.
+                # Record the creation before any deletion: otherwise ECS would create another instance of the same name.
                 noted: Any = self._sim.event()
                 self._made(instance.name, noted.succeed)
                 yield noted

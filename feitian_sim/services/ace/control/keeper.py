@@ -1,8 +1,8 @@
-"""Keeper: it brings the instances of one application to what is wanted, in one term of the control server.
+"""Reconciler: drives an application's instances to the desired state, in one term of the control server.
 
-The record says what is to be. It is written before anything follows from it, so the next control server goes on where
-this one ends. What routers report is kept in memory alone: an instance is *healthy* if all routers that are heard find it
-so, and *available* when it has been healthy for a while.
+The record holds the desired state. It is written before it is acted on, so the next control server resumes where this one
+ends. The routers' reports are kept in memory only: an instance is *healthy* if all live routers report it so, and
+*available* when it has been healthy for a while.
 """
 
 from __future__ import annotations
@@ -38,8 +38,7 @@ _MISSED = 3
 
 
 class Keeper:
-    """Keeper of one application. ``file``: that of its record; ``lost()``: called when another control server has written
-    it."""
+    """Reconciler of one application. ``file`` holds its record; ``lost()`` is called if another server wrote it."""
 
     def __init__(
         self,
@@ -62,22 +61,22 @@ class Keeper:
         self._scaler = Scaler(config.scale, _MISSED * report_ns) if config.scale is not None else None
         # The last report of each router, and when it came.
         self._reports: dict[str, tuple[int, m.PoolReport]] = {}
-        # By the names of instances: since when each is as it is, healthy or not.
+        # By instance name: since when it has been healthy, or unhealthy.
         self._healthy_ns: dict[str, int] = {}
         self._sick_ns: dict[str, int] = {}
-        # Of the release that is under way: the answers by version, and when the last of its instances got healthy.
+        # For the release in progress: the answers by version, and when the last of its instances got healthy.
         self._answers: dict[str, Answers] = {}
         self._progress_ns = sim.now
         # Whether routers have reported any request in this term.
         self._has_traffic = False
         self._timer: Timer | None = None
-        # Whether the record is being written, and whether it has changed since that began.
+        # Whether the record is being written, and whether it has changed since the write started.
         self._is_writing = self._is_stale = False
-        # Called when the present record is durable.
+        # Called when the current record is durable.
         self._then: list[Callable[[], object]] = []
 
     def begin(self, fleet: Fleet) -> None:
-        """Go on with the instances of the record."""
+        """Resume managing the instances in the record."""
         self.fleet = fleet
         for instance in self.record.instances:
             if instance.is_leaving:
@@ -111,14 +110,14 @@ class Keeper:
 
         self._file.write(packed(self.record), written)
 
-    # What others say
+    # Incoming messages
 
     def has_version(self, version: str) -> bool:
         """Whether the application has this version."""
         return any(one.version == version for one in self.config.versions)
 
     def release(self, version: str, done: Callable[[], object]) -> None:
-        """The developer wants this version from now on."""
+        """Release this version, at the developer's request."""
         record, now_ns = self.record, self._sim.now
         if version == record.version:
             self._change(record, done)
@@ -159,7 +158,7 @@ class Keeper:
         self._look()
 
     def _heard(self) -> dict[str, m.PoolReport]:
-        """The last reports of the routers that live."""
+        """The last reports of the live routers."""
         since_ns = self._sim.now - _MISSED * self._report_ns
         return {router: report for router, (time_ns, report) in self._reports.items() if time_ns >= since_ns}
 
@@ -210,7 +209,7 @@ class Keeper:
         self._timer = self._owner.timer(max(0, time_ns - self._sim.now), self._look)
 
     def _look(self) -> None:
-        """Take the next step, and look again when time alone may change what it is."""
+        """Reconcile: take the next step, and set a timer for the next soak or health deadline."""
         rollout, now_ns = self.config.rollout, self._sim.now
         available = [name for name, since_ns in self._healthy_ns.items() if now_ns - since_ns >= rollout.soak]
         if not self._heard():
@@ -232,7 +231,7 @@ class Keeper:
             self._look_at(min(times))
 
     def _in_flight(self) -> dict[str, int]:
-        """Requests of each instance."""
+        """The number of requests in flight at each instance."""
         names = {one.address: one.name for one in self.record.instances}
         found: dict[str, int] = {}
         for report in self._heard().values():
@@ -264,7 +263,7 @@ class Keeper:
         self._sim.emit(ReleaseEnded(record.name, record.version, record.released_ns, outcome, why))
 
     def _replace_sick(self) -> None:
-        """Instances that are unhealthy for too long leave. Others take their places."""
+        """Remove instances that have been unhealthy for too long, so that they are replaced."""
         until_ns = self._sim.now - self.config.rollout.healthy_within
         staying = dict.fromkeys([one.name for one in self.record.staying])
         sick = [name for name, since_ns in self._sick_ns.items() if since_ns <= until_ns and name in staying]
@@ -295,7 +294,7 @@ class Keeper:
         self._change(changed, *[partial(self._sim.emit, one) for one in told], *begin)
 
     def made(self, name: str, then: Callable[[], object]) -> None:
-        """ECS has made an instance."""
+        """Record that ECS has created an instance."""
         self._change(self.record.with_instance(name, is_made=True), then)
 
     def gone(self, name: str) -> None:

@@ -16,30 +16,29 @@ from feitian_sim.kernel import record
 
 @record
 class AppInstance:
-    """Instance of an application. Its name is also the token by which ECS makes it once."""
+    """Instance of an application. Its name is also the idempotency token for its creation by ECS."""
 
     name: str
     version: str
     ordered_ns: int
-    #: Whether ECS has made it. Then ECS is not asked for it again.
+    #: Whether ECS has created it. If so, it is not requested again.
     is_made: bool = False
     #: Where it serves; empty until it does.
     address: str = ""
-    #: Whether it is to go. It does not come back.
+    #: Whether it is being removed. This is irreversible.
     is_leaving: bool = False
 
 
 @record
 class Application:
-    """Application. ``version``: the one that all its instances are to have; ``good``: the last one that was released to
-    the end."""
+    """The record of an application. ``version``: the desired version; ``good``: the last fully released one."""
 
     name: str
     version: str
     good: str
-    #: How many instances it is to have.
+    #: Desired number of instances.
     wanted: int
-    #: When the release of ``version`` began; 0 when none is under way.
+    #: When the release of ``version`` started; 0 when none is in progress.
     released_ns: int = 0
     #: Number of the last instance.
     last: int = 0
@@ -47,7 +46,7 @@ class Application:
 
     @property
     def staying(self) -> list[AppInstance]:
-        """The instances that are not to go."""
+        """The instances that are not being removed."""
         return [one for one in self.instances if not one.is_leaving]
 
     def find(self, name: str) -> AppInstance | None:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Literal
 
-#: A version is judged by its errors when it has answered so many requests.
+#: A version's error rate is evaluated once it has answered this many requests.
 MIN_REQUESTS = 20
 
 
@@ -27,7 +27,7 @@ class Answers:
 
 
 def fault_of(new: Answers, old: Answers, most: float, min_requests: int = MIN_REQUESTS) -> str:
-    """What is wrong with the answers of a new version; empty if nothing is. ``most``: how much worse it may be."""
+    """Why a new version's error rate is too high; empty if it is not. ``most``: the maximum increase."""
     if new.requests < min_requests or new.errors_ratio <= old.errors_ratio + most:
         return ""
     return f"{new.errors} of its {new.requests} requests ended with an error"

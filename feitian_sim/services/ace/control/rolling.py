@@ -1,8 +1,8 @@
-"""Rolling release: which instances come and go next, so that as many as are wanted serve all the time. Pure.
+"""Rolling release: which instances to add and remove next, so that the desired number always serves. Pure.
 
-The instances of the released version come first, as many at once as may be there beyond the wanted number. For each of
-them that has been healthy for a while, one of another version leaves. Where all have the same version, the same rule
-adds what is missing and takes away what is too much.
+The instances of the released version are added first, as many at once as the surge allows. For each of them that has been
+healthy for a while, an instance of another version leaves. Where all have the same version, the same rule adds missing
+instances and removes surplus ones.
 
 Source: Deployment of Kubernetes with maxUnavailable 0.
 """
@@ -17,7 +17,7 @@ from feitian_sim.services.ace.control.records import AppInstance, Application
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """Next step: how many instances of the released version are ordered, and which ones leave."""
+    """Next step: how many instances of the released version to create, and which instances to remove."""
 
     orders: int
     leaving: tuple[str, ...]
@@ -26,14 +26,16 @@ class Step:
 def next_step(
     application: Application, available: Collection[str], in_flight: Mapping[str, int], surge: int
 ) -> Step | None:
-    """The next step, None if nothing is to be done now. ``available``: names of the instances that have been healthy
-    for a while; ``in_flight``: the requests of each."""
+    """The next step, or None if there is nothing to do now.
+
+    ``available``: names of the instances that have been healthy for a while; ``in_flight``: the requests of each.
+    """
     staying, wanted = application.staying, application.wanted
     new = [one for one in staying if one.version == application.version]
     old = [one for one in staying if one.version != application.version]
     orders = max(0, min(wanted - len(new), wanted + surge - len(staying)))
     missing = [one.name for one in new if one.name not in available]
-    # Others that do not serve leave first, as long as enough are there that do or will.
+    # Unavailable old instances leave first, as long as enough others remain that serve or will serve.
     leaving = [one.name for one in old if one.name not in available][: max(0, len(staying) - wanted - len(missing))]
     spare = len([one for one in staying if one.name in available]) - wanted
     if spare > 0:
@@ -51,7 +53,7 @@ def _least_busy(instances: Collection[AppInstance], in_flight: Mapping[str, int]
 
 
 def is_complete(application: Application, available: Collection[str]) -> bool:
-    """Whether all instances have the released version, and as many as are wanted are available."""
+    """Whether all instances have the released version, and the desired number is available."""
     staying = application.staying
     is_new = all(one.version == application.version for one in staying)
     return is_new and len([one for one in staying if one.name in available]) >= application.wanted

@@ -1,9 +1,9 @@
-"""Scaling: how many instances an application needs for its load. Pure.
+"""Autoscaler: how many instances an application needs for its load. Pure.
 
-Each report gives a recommendation: the load of all instances over what each is to carry (target tracking), or the current
-number if that is within the tolerance. Scale-in goes only to the highest recommendation of the last ``cool_down_in``
-(the downscale stabilization window). The number at the start counts as a recommendation, so scale-in always rests on a
-full window of evidence.
+Each report gives a recommendation: the total load over the target load of one instance (target tracking), or the current
+number if that is within the tolerance. Scale-in goes only to the highest recommendation of the last ``cool_down_in`` (the
+downscale stabilization window). The number at the start counts as a recommendation, so scale-in always rests on a full
+window of evidence.
 
 Source: horizontal pod autoscaler of Kubernetes, "Algorithm details". Scale-out differs: Kubernetes limits the size of
 each step; here steps have any size and are ``cool_down_out`` apart.
@@ -23,8 +23,7 @@ _ROUNDING = 1e-9
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """Load of an application: its instances that serve, the processors that are busy in them (as a number of whole
-    instances), requests per second, and requests under way."""
+    """Load of an application: serving instances, busy CPU (in whole instances), request rate, requests in flight."""
 
     serving: int
     busy: float
@@ -33,7 +32,7 @@ class Load:
 
 
 class Scaler:
-    """Scaling of one application. ``silence_ns``: a gap between reports that is shorter than this is no outage."""
+    """Autoscaler of one application. ``silence_ns``: a shorter gap between reports is not an outage."""
 
     def __init__(self, config: ScaleConfig, silence_ns: int = 0) -> None:
         self._config = config
@@ -44,7 +43,7 @@ class Scaler:
         self._recommendations: deque[tuple[int, int]] = deque()
 
     def wanted(self, now_ns: int, present: int, load: Load) -> int:
-        """How many instances it is to have, of which it has ``present`` by now."""
+        """Desired number of instances, given the current number ``present``."""
         config = self._config
         needed = self._needed(present, load)
         stabilized = self._stabilize(now_ns, present, needed)

@@ -39,7 +39,7 @@ class ControlParts:
     image: str
     #: Makes a client of ECS for a process.
     ecs: Callable[[ServerProcess], Instances]
-    #: Calls as soon as ECS can make instances.
+    #: Calls its callback as soon as ECS can create instances.
     when_ready: Callable[[Callable[[], object]], object]
 
 
@@ -48,7 +48,7 @@ class Term:
 
     def __init__(self, epoch: int, owner: Owner) -> None:
         self.epoch = epoch
-        #: All that it does ends with it.
+        #: Owns all work of the term, which ends with it.
         self.owner = owner
         self.keepers: dict[str, Keeper] = {}
 
@@ -94,7 +94,7 @@ class ControlServer(ElectedServer[Term]):
         self.announce()
 
     def deposed(self) -> None:
-        """End what the term has under way, also if it had not begun to serve."""
+        """End the term's in-flight work, even if it had not started to serve."""
         if self._elected_term is not None:
             self._elected_term.owner.kill()
 

@@ -1,4 +1,4 @@
-"""Configuration of the load of web applications: users who visit, by the hour of the day and in crowds."""
+"""Configuration of the web load: user visits with a diurnal pattern and flash crowds."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _FACTORS = "0.6 0.5 0.4 0.4 0.4 0.5 0.6 0.8 1 1.1 1.2 1.2 1.2 1.2 1.2 1.2 1.2 1.
 
 
 class DayConfig(FileOrKeys):
-    """Shape of a day: how the rate of a load changes from hour to hour, again and again."""
+    """Diurnal pattern: how the rate of a load changes from hour to hour, repeated every day."""
 
     file_gives = "the shape"
     file_replaces = ("factors",)

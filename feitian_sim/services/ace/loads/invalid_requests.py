@@ -1,4 +1,4 @@
-"""Wrong requests to ACE. The fixture is the version of an application that the scenario never releases another of."""
+"""Invalid requests to ACE. The fixture is the version of an application that has no releases."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ class AceTenant(Tenant):
         return self._application.versions[0].version
 
     def read(self) -> Generator[Any, Any, str]:
-        """See :class:`Tenant`. A page that fails tells its version too."""
+        """See :class:`Tenant`. A failed page also reports its version."""
         answer: m.Answer = yield from self._answer(self._user, self._visit(self._application.name, self._page))
         if not answer.version:
             raise ServiceError(str(answer.status))

@@ -1,8 +1,8 @@
-"""Rate curve: Poisson arrivals whose rate changes over time. Pure.
+"""Rate curve: non-homogeneous Poisson arrivals, whose rate changes over time. Pure.
 
-The rate is a mean times a factor, which changes steadily between given points. An arrival comes when so much of the
-curve's area has passed as an exponential draw says (time change of a Poisson process; Law, Simulation Modeling and
-Analysis, ch. 8.6.2). So every arrival spends one draw, and each draw is used.
+The rate is a mean times a factor that is interpolated linearly between given points. The next arrival occurs when the
+area under the curve reaches an exponential draw (time change of a Poisson process; Law, Simulation Modeling and Analysis,
+ch. 8.6.2). So every arrival uses exactly one draw, and no draw is discarded.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class RateCurve:
         return factors[place - 1] + share * (factors[place] - factors[place - 1])
 
     def after(self, time_ns: int, area_ns: float) -> int | None:
-        """When so much area has passed since ``time_ns``: the time that it takes at a factor of 1. None: never."""
+        """The time at which the area under the curve since ``time_ns`` reaches ``area_ns``; None if never."""
         now_ns, factor = time_ns, self.factor(time_ns)
         for place in range(bisect_right(self._times, time_ns), len(self._times)):
             end_ns, end = self._times[place], self._factors[place]
@@ -59,7 +59,7 @@ def day_points(factors: Sequence[float], day_ns: int, until_ns: int) -> list[tup
 
 
 def with_crowds(points: Points, crowds: Sequence[CrowdConfig]) -> list[tuple[int, float]]:
-    """The points of a curve to which crowds are added: each brings the mean rate times its factor at its height."""
+    """Add flash crowds to a curve's points. Each crowd peaks at the mean rate times its factor."""
     usual = RateCurve(points)
     curves = []
     for crowd in crowds:

@@ -1,7 +1,7 @@
-"""Load of a web application: visits of users, each a few pages with time to look at them.
+"""Web load: user visits, each a few pages with think time between them.
 
-The pages of a visit are drawn when it begins, so that a slow application changes no later draw. A user who gets an error
-goes on with the next page.
+The pages of a visit are drawn when it starts, so that a slow application changes no later draw. A user who gets an error
+continues with the next page.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ _USER = "web"
 
 
 class _View(NamedTuple):
-    """A page of a visit, and for how long its user then looks at it."""
+    """A page of a visit, and the think time after it."""
 
     page: str
     item: int
@@ -112,7 +112,7 @@ class WebVisitors:
         self._await_next()
 
     def _await_next(self) -> None:
-        """Have the next visit begin at its time. Rates are those of pages, of which a visit has several."""
+        """Schedule the next visit. Rates count pages, and a visit has several."""
         mean_ns = SECOND * self.config.visit / self.config.arrival.rate
         area_ns = -steady.log(1.0 - self._arrivals.uniform()) * mean_ns
         time_ns = self._curve.after(self._time_ns, area_ns)
@@ -145,7 +145,7 @@ class WebVisitors:
             views.append(_View(page, item, config.think.sample(draws)))
 
     def _visit(self, visit: int, views: list[_View], place: int, visitor: Visitor) -> None:
-        """Ask for a page of a visit, and then for the next one."""
+        """Request a page of a visit, then the next one."""
         view, start_ns = views[place], self._sim.now
         self.begun += 1
 

@@ -1,4 +1,4 @@
-"""Health of an instance as one router judges it, by checks in a row and by what its requests show. Pure."""
+"""Health of an instance as seen by one router, from consecutive checks and rejected requests. Pure."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class Health:
         self.is_healthy = False
 
     def checked(self, ok: bool) -> bool:
-        """A check has passed or failed; whether the state has changed."""
+        """Record the result of a health check; returns whether the state changed."""
         if ok == self.is_healthy:
             self._in_a_row = 0
             return False
@@ -30,7 +30,7 @@ class Health:
         return True
 
     def refused(self) -> bool:
-        """The instance has refused a request; whether the state has changed."""
+        """Record that the instance rejected a request; returns whether the state changed."""
         if not self._config.refusals or not self.is_healthy:
             return False
         self._turn(False)

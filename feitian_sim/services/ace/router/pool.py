@@ -1,9 +1,8 @@
-"""Pool: the instances of one application as one router knows them, and the requests that it sends them.
+"""Pool: load balancing over the instances of one application in one router.
 
-A request goes to a healthy instance with a free thread, by the configured balance, or to the one that has served its
-visitor before. If there is none, it waits in a queue. When an instance does not answer, the request is sent again to
-another one: if it has certainly not begun, or if its page writes nothing, so that twice does no harm. Retries have a
-budget, since they would add to an overload.
+A request goes to a healthy instance with a free thread, chosen by the configured policy or by session affinity. If there
+is none, it is queued. When an instance does not answer, the request is retried on another one, provided that it certainly
+did not start or that its page writes nothing. Retries have a budget, since they would add to an overload.
 """
 
 from __future__ import annotations
@@ -21,9 +20,9 @@ from feitian_sim.services.ace.errors import BAD_GATEWAY, GATEWAY_TIMEOUT, PAGE_F
 from feitian_sim.services.ace.facts import HealthChecked, RequestReturned, RequestSent
 from feitian_sim.services.ace.router.health import Health
 
-#: Retries that may be saved up. Source: own assumption; Finagle's RetryBudget instead adds 10 every second.
+#: Maximum balance of the retry budget. Source: own assumption; Finagle's RetryBudget instead adds 10 every second.
 _MOST_RETRIES = 10.0
-#: Errors after which an instance has certainly not begun.
+#: Errors after which the instance has certainly not started the request.
 _NOT_BEGUN = ("refused", "unavailable", "denied", "too-large")
 
 
@@ -64,7 +63,7 @@ class Target:
         self.errors = 0
         #: Whether it may get requests: it is in the list of instances.
         self.is_known = True
-        #: Its processor time, as the health checks report it.
+        #: Its CPU time, as the health checks report it.
         self.busy_ns = WindowedRate(window_ns)
 
 
@@ -81,8 +80,11 @@ class Request:
 
 
 class Pool:
-    """Pool of one application in one router. ``changed()``: called when the health of an instance, or where ``at_once``
-    is set the number of requests, has changed. ``serves()``: called when an instance gets healthy."""
+    """Pool of one application in one router.
+
+    ``changed()``: called when an instance's health changes or, with ``at_once``, the number of requests. ``serves()``:
+    called when an instance becomes healthy.
+    """
 
     def __init__(
         self,
@@ -109,7 +111,7 @@ class Pool:
         self._retries = _MOST_RETRIES
         self._waiting: deque[Request] = deque()
         self._news: tuple[str, ...] | None = None
-        #: Requests that have come, those that have ended, and those of them with an error of the server's side.
+        #: Requests received, requests answered, and those answered with a server error.
         self.begun = self.answered = self.failed = 0
         self._window_ns = config.scale.metric_window if config.scale is not None else 0
         self._answers = WindowedRate(self._window_ns)
@@ -118,7 +120,7 @@ class Pool:
     # Instances
 
     def listed(self, addresses: tuple[str, ...]) -> None:
-        """These are the instances from now on, as soon as the router has reloaded its configuration."""
+        """Set the list of instances; it takes effect when the router has reloaded its configuration."""
         is_reloading, self._news = self._news is not None, addresses
         if not is_reloading:
             self._owner.call_later(self._routing.reload, self._reload)
@@ -134,7 +136,7 @@ class Pool:
         self._changed()
 
     def _check(self, target: Target) -> None:
-        """Check an instance now, and again and again until it leaves."""
+        """Health-check an instance now, and periodically until it is removed."""
         if target.is_known:
             health = self._routing.health
             checked = partial(self._checked, target)
@@ -159,7 +161,7 @@ class Pool:
     # Requests
 
     def serve(self, call: IncomingCall) -> None:
-        """A user wants a page."""
+        """Handle a user's request for a page."""
         self.begun += 1
         self._retries = min(_MOST_RETRIES, self._retries + self._routing.retry_budget)
         self._place(Request(call))
@@ -167,7 +169,7 @@ class Pool:
             self._changed()
 
     def _place(self, request: Request) -> None:
-        """Send a request to an instance, or let it wait for one."""
+        """Send a request to an instance, or queue it."""
         target = self._chosen(request)
         if target is not None:
             self._send(request, target)
@@ -182,7 +184,7 @@ class Pool:
         if self._routing.affinity and request.visit.cookie:
             sticky = self._targets.get(request.visit.cookie)
             if sticky is not None and sticky.health.is_healthy and sticky not in tried:
-                # One that is busy is waited for.
+                # If the sticky instance is busy, wait for it.
                 return sticky if sticky.in_flight < threads else None
         free = [one for one in self._targets.values() if one.health.is_healthy and one.in_flight < threads]
         if tried:
@@ -228,13 +230,13 @@ class Pool:
         self._again(request, target, GATEWAY_TIMEOUT if error.kind == "deadline" else BAD_GATEWAY, may_repeat)
 
     def _refused(self, request: Request, target: Target) -> None:
-        """An instance is gone, or is being stopped, and has not begun this request."""
+        """Handle a request that the instance did not start because it is gone or stopping."""
         if target.health.refused():
             self._changed()
         self._again(request, target, BAD_GATEWAY, may_repeat=True)
 
     def _again(self, request: Request, target: Target, status: int, may_repeat: bool) -> None:
-        """An instance has not answered: send the request to another one, or give up."""
+        """An instance did not answer: retry the request on another one, or give up."""
         request.tried.append(target)
         if may_repeat and len(request.tried) <= self._routing.retries and self._retries >= 1:
             self._retries -= 1
@@ -250,7 +252,7 @@ class Pool:
         request.call.reply(answer)
 
     def _free(self, target: Target) -> None:
-        """An instance has a free thread."""
+        """Release a thread of an instance."""
         target.in_flight -= 1
         self._send_waiting()
         if self._at_once:
@@ -259,7 +261,7 @@ class Pool:
     # The queue
 
     def _send_waiting(self) -> None:
-        """Send the requests that wait, the oldest first, as far as there are free threads."""
+        """Send queued requests, oldest first, while there are free threads."""
         left: deque[Request] = deque()
         while self._waiting:
             request = self._waiting.popleft()
@@ -271,13 +273,13 @@ class Pool:
                 continue
             left.append(request)
             if not self._routing.affinity:
-                # There is none for the others either.
+                # No instance is free for the remaining requests either.
                 break
         left.extend(self._waiting)
         self._waiting = left
 
     def _give_up(self, request: Request, tries: int) -> None:
-        """A request has waited for too long, unless it was sent meanwhile."""
+        """Queue timeout: fail the request, unless it was sent meanwhile."""
         if not request.is_over and len(request.tried) == tries and request in self._waiting:
             self._answer(request, m.Answer(UNAVAILABLE, tries=tries, via=self._via))
             self._waiting.remove(request)
@@ -292,11 +294,11 @@ class Pool:
     # Reports
 
     def measure(self) -> None:
-        """An interval of reports is over."""
+        """Sample the response rate at the end of a report interval."""
         self._answers.add(self._sim.now, self.answered)
 
     def report(self) -> m.PoolReport:
-        """What has happened since the last report."""
+        """The pool's load and health since the last report."""
         found = []
         for target in self._targets.values():
             counts = target.in_flight, target.requests, target.errors

@@ -1,7 +1,8 @@
-"""Server of a router on its machine, through all its restarts.
+"""Server of a router (load balancer) on its machine, across all its restarts.
 
-It learns the instances of each application from Nuwa, and the rest from its own checks and requests. So it needs no
-control server to serve. To that it reports what it sees: at intervals, and at once when an instance gets healthy or sick.
+It discovers each application's instances through Nuwa, and learns the rest from its own health checks and requests, so it
+can serve without a control server. It reports to the control server periodically, and immediately when an instance's
+health changes.
 """
 
 from __future__ import annotations
@@ -24,13 +25,16 @@ from feitian_sim.services.ace.ports import ROUTER_PORT, ROUTER_ROLE, pool_of
 from feitian_sim.services.ace.router.pool import Pool
 
 _CALL_NS = 2 * SECOND
-#: How often a router that is to stop looks whether all requests have ended.
+#: Interval at which a draining router checks whether all requests have ended.
 _LOOK_NS = SECOND // 10
 
 
 class Router:
-    """A router. ``cores``: the virtual processors of each application's instances; ``withdraw``: takes a process off the
-    list of routers; ``serves(application)``: called when an instance gets healthy."""
+    """A router.
+
+    ``cores``: the vCPUs of each application's instances; ``withdraw``: removes a process from the list of routers;
+    ``serves(application)``: called when an instance becomes healthy.
+    """
 
     def __init__(
         self,

@@ -1,6 +1,6 @@
-"""Guest: one boot of an instance on its host, and all that belongs to it.
+"""Guest: one boot of an instance on its host, with all its state.
 
-It is what a live migration sends: the instance's process, its virtual processors, memory and disks go on elsewhere.
+A live migration transfers the guest: the instance's process, vCPUs, memory and disks resume on the target.
 """
 
 from __future__ import annotations
@@ -51,13 +51,13 @@ class Guest:
         self.io: Owner
         #: Whether its program runs.
         self.is_up = False
-        #: Whether it is on its way to another host, or is being shut down: its disks are left alone.
+        #: Whether it is migrating or shutting down: its disks must not be changed.
         self.is_moving = False
         #: Disks that are just being attached or detached.
         self.plugging = 0
-        #: Number of the last order about a disk.
+        #: Sequence number of the last attach or detach command.
         self.plugged = 0
-        #: Why a disk of it cannot be used any more; empty while all can.
+        #: Why one of its disks is unusable; empty while all work.
         self.failure = ""
 
     @property
@@ -80,11 +80,11 @@ class Guest:
         return self.disks[device]
 
     def compute(self, duration_ns: int, then: Callable[..., object], *args: Any) -> None:
-        """Compute for so much of one core's time, then call."""
+        """Use ``duration_ns`` of one core's time, then call ``then``."""
         self.cores.compute(duration_ns, then, args)
 
     def write_memory(self, size_bytes: int) -> None:
-        """So many bytes of its memory have been written."""
+        """Mark ``size_bytes`` of its memory as dirty."""
         self.memory.write(size_bytes)
 
     def endpoint(self, port: int) -> Endpoint:

@@ -1,8 +1,8 @@
-"""Memory of an instance, and how much of it has been written since it was last copied.
+"""Memory of an instance, with dirty page tracking for live migration.
 
-A program writes pages at once (:meth:`GuestMemory.write`) or steadily: at a rate, over a *writable working set* of pages
-(Clark and others, "Live migration of virtual machines", NSDI 2005, section 2.3). A page that is written twice is copied
-once, so a steady writer never has more dirty pages than its working set. Nothing happens while nobody copies.
+A program writes pages in bursts (:meth:`GuestMemory.write`) or steadily: at a rate, over a *writable working set* of
+pages (Clark and others, "Live migration of virtual machines", NSDI 2005, section 2.3). A page that is written twice is
+copied once, so a steady writer never has more dirty pages than its working set. No events occur outside a copy.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ class GuestMemory:
         self._since_ns = sim.now
 
     def write(self, size_bytes: int) -> None:
-        """So many bytes were written, on pages that were clean."""
+        """Mark ``size_bytes`` of clean pages as dirty."""
         self._dirty_bytes += size_bytes
 
     def write_steadily(self, bytes_per_s: int, working_set_bytes: int) -> None:
@@ -41,7 +41,7 @@ class GuestMemory:
         return min(self.size_bytes, self._dirty_bytes + self._steady_bytes())
 
     def copied(self) -> int:
-        """A copy of the dirty pages begins now; returns their bytes. What is written from now on must be copied again."""
+        """Start a copy of the dirty pages; returns their bytes. Later writes must be copied again."""
         dirty_bytes = self.dirty_bytes
         self._dirty_bytes, self._since_ns = 0, self._sim.now
         return dirty_bytes

@@ -1,11 +1,11 @@
-"""Layered disk: an instance's block device over files of Pangu.
+"""Layered disk: an instance's copy-on-write block device over files of Pangu.
 
-The content of a block is that of the topmost file or layer that has it. On top is a thin file (:mod:`.thin_file`),
-which takes all writes. Below it there may be another one, while a snapshot of it is copied. Below these are *layers*:
-files that never change, written once with an index of their blocks, and shared by all disks that were made from them.
+The content of a block is that of the topmost file or layer that has it. On top is a thin file (:mod:`.thin_file`), which
+takes all writes. Below it there may be another one, while a snapshot of it is copied. Below these are *layers*: immutable
+files, written once with an index of their blocks, and shared by all disks that were made from them.
 
-Operations run in the host's process, not in the instance. So a live migration can wait for those under way, close the
-files, and have them opened on the other host, while the instance that waits for its result knows nothing of it.
+Operations run in the host's process, not in the instance. So a live migration can wait for those in flight, close the
+files and reopen them on the other host, transparently to the instance.
 """
 
 from __future__ import annotations
@@ -23,14 +23,14 @@ from feitian_sim.services.ecs.host.thin_file import ThinFile
 from feitian_sim.services.ecs.records import Disk
 
 BLOCK_BYTES = 4096
-#: Stands for a block that was written and says nothing.
+#: Placeholder for a block that was written without modelled content.
 WRITTEN = b"\0"
 #: Blocks that are copied into a layer at once.
 _PIECE = 256
 
 
 class Layer:
-    """Layer: a file of Pangu that never changes. An image has no index: it has all its blocks, and they say nothing."""
+    """Layer: an immutable file of Pangu. An image has no index: it has all its blocks, without content."""
 
     def __init__(self, path: str, places: Sequence[int], index_bytes: int) -> None:
         self.path = path
@@ -41,7 +41,7 @@ class Layer:
         return place in self._at
 
     def offset_of(self, place: int) -> int:
-        """Where a block begins in the file."""
+        """Offset of a block in the file."""
         return self._index_bytes + self._at[place] * BLOCK_BYTES
 
     @classmethod
@@ -81,7 +81,7 @@ class LayeredDisk:
         # Operations that wait while the files are closed.
         self._held: list[Steps] | None = []
         self._idle: CallEvent | None = None
-        # While the files are changed.
+        # Set while the files are being changed.
         self._changing: CallEvent | None = None
         self._images: Mapping[str, int] = {}
         #: Called when another host has the disk, or it cannot be used any more.
@@ -120,8 +120,10 @@ class LayeredDisk:
         return file
 
     def close(self) -> Steps:
-        """Wait for the operations under way, make all durable, and let another host open the disk. What is asked
-        meanwhile waits for the next :meth:`open`."""
+        """Wait for operations in flight, flush, and release the disk for another host.
+
+        Operations issued meanwhile wait for the next :meth:`open`.
+        """
         yield from self._in_turn(self._close())
 
     def _close(self) -> Steps:
@@ -131,7 +133,7 @@ class LayeredDisk:
             yield from file.close()
 
     def _in_turn(self, steps: Steps) -> Steps:
-        """Change the files when no other change of them is under way."""
+        """Change the files once no other change is in progress."""
         while self._changing is not None:
             yield self._changing
         changing = self._changing = CallEvent(self._sim)
@@ -151,7 +153,7 @@ class LayeredDisk:
         return [file.path for file in self._files]
 
     def _quiet(self) -> Steps:
-        """Hold new operations, and wait until none is under way."""
+        """Quiesce: hold new operations, and wait until none is in flight."""
         if self._held is None:
             self._held = []
         while self._under_way:
@@ -159,7 +161,7 @@ class LayeredDisk:
             yield self._idle
 
     def _go_on(self) -> None:
-        """Carry out the operations that were held."""
+        """Execute the operations that were held."""
         held, self._held = self._held, None
         for steps in held or ():
             self.run(steps)
@@ -173,7 +175,7 @@ class LayeredDisk:
         return values
 
     def write(self, offset: int, length: int, values: Sequence[bytes] = ()) -> Steps:
-        """Write whole blocks. ``values``: what each of them says; default: nothing that anyone reads."""
+        """Write whole blocks. ``values``: the content of each; by default a placeholder."""
         count = length // BLOCK_BYTES
         given = [value or WRITTEN for value in values] if values else [WRITTEN] * count
         yield self._begin(self._files_write(offset, length, given))
@@ -272,7 +274,7 @@ class LayeredDisk:
     # Snapshots
 
     def grow(self, record: Disk) -> Steps:
-        """Have all writes go to a new file from now on, the last one of ``record``."""
+        """Redirect all writes to a new file, the last one of ``record``."""
         yield from self._in_turn(self._grow(record))
 
     def _grow(self, record: Disk) -> Steps:
@@ -292,7 +294,7 @@ class LayeredDisk:
         self._go_on()
 
     def copy_below(self, layer: str) -> Generator[Any, Any, int]:
-        """Copy what the files below the topmost have into a new layer; returns its bytes, 0 if there is nothing."""
+        """Copy the blocks of the files below the topmost into a new layer; returns its bytes, 0 if there are none."""
         assert self._pangu is not None, f"{self.path} is not open"
         blocks: dict[int, bytes] = {}
         self._open_paths()
@@ -308,7 +310,7 @@ class LayeredDisk:
         return len(blocks) * BLOCK_BYTES
 
     def settle(self, record: Disk) -> Steps:
-        """A layer takes the place of the files that ``record`` has no more."""
+        """Replace the files that ``record`` no longer lists with its layer."""
         yield from self._in_turn(self._settle(record))
 
     def _settle(self, record: Disk) -> Steps:
@@ -324,7 +326,7 @@ class LayeredDisk:
 
 
 def _runs(places: Sequence[int]) -> list[tuple[int, int]]:
-    """Ascending places as (first, count) of neighbours."""
+    """Group ascending block numbers into contiguous runs of (first, count)."""
     found: list[tuple[int, int]] = []
     for place in places:
         if found and place == sum(found[-1]):

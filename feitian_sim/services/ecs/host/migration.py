@@ -1,9 +1,9 @@
 """Live migration by pre-copy (Clark and others, "Live migration of virtual machines", NSDI 2005).
 
-The memory of an instance is sent while it runs; then the pages that were written meanwhile, again and again. When the
-rest is expected to take no longer than the allowed downtime, the instance is paused, and the rest follows. Its disks
-are closed here and opened there. The master decides: as soon as its log names the other host, the instance goes on
-there, and nowhere else.
+The memory of an instance is sent while it runs; then, in rounds, the pages dirtied meanwhile. When the remainder is
+expected to take no longer than the allowed downtime, the instance is paused and the remainder is sent. Its disks are
+closed on the source and opened on the target. The master decides: once its log names the target, the instance resumes
+there and nowhere else.
 """
 
 from __future__ import annotations
@@ -75,7 +75,7 @@ class PreCopy:
             raise MigrationFailed(failure)
 
     def tell(self, source: str, error: str = "") -> None:
-        """Publish how it has ended."""
+        """Emit the outcome of the migration."""
         down_ns = self._sim.now - self._paused_ns if self._paused_ns else 0
         row = source, self._target.name, self._start_ns, self._rounds, self._sent_bytes, down_ns, error
         self._sim.emit(InstanceMigrated(self._guest.id, *row))

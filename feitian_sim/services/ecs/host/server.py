@@ -1,8 +1,8 @@
-"""Host of ECS on its machine, through all its restarts: the process that runs instances.
+"""Host agent of ECS on its machine, across all its restarts: the process that runs instances.
 
-It is there on every machine, and a host as long as Fuxi holds resources for it there. It registers with the master, and
-does what the master of this registration orders. Its instances are parts of its process, and end with it. A host that
-the master has not answered for a lease ends them by itself, since the master may start them elsewhere.
+It runs on every machine, and is a host while Fuxi holds resources for it there. It registers with the master, and
+executes the commands of the current registration. Its instances are parts of its process, and end with it. When its lease
+expires without a reply from the master, it stops them itself (self-fencing), since the master may start them elsewhere.
 """
 
 from __future__ import annotations
@@ -70,7 +70,7 @@ class EcsHost:
         self._parts = parts
         #: Set before the first start.
         self.hearts: Heartbeats | None = None
-        #: What Fuxi holds for it: thousandths of cores and bytes of memory, by the worker that holds them.
+        #: Resources that Fuxi holds for it: millicores and bytes of memory, by the worker that holds them.
         self._held: dict[Owner, tuple[int, int]] = {}
         self._cores = SharedCores(machine)
         self._images = {image_path(name): image.size for name, image in parts.config.images.items()}
@@ -97,7 +97,7 @@ class EcsHost:
 
     @property
     def held(self) -> tuple[int, int]:
-        """Thousandths of cores and bytes of memory that Fuxi holds for it."""
+        """Millicores and bytes of memory that Fuxi holds for it."""
         return sum([cores for cores, _ in self._held.values()]), sum([memory for _, memory in self._held.values()])
 
     @property
@@ -110,13 +110,13 @@ class EcsHost:
         return stolen / wanted if wanted else 0.0
 
     def open(self, worker: Owner, millicores: int, memory_bytes: int) -> None:
-        """Fuxi holds so much for the host, as long as this worker lives."""
+        """Add the resources that Fuxi holds for the host while this worker lives."""
         self._held[worker] = millicores, memory_bytes
         worker.on_death(partial(self._close, worker))
         self._resized()
 
     def _close(self, worker: Owner) -> None:
-        """Fuxi has given the resources to others."""
+        """Remove a worker's resources, which Fuxi has reclaimed."""
         del self._held[worker]
         if not self._held:
             self._end_all("host-closed" if self.machine.up else "host-died")
@@ -138,7 +138,7 @@ class EcsHost:
         self._session = 0
         self._registration: WorkerRegistration | None = None
         self._lease: Timer | None = None
-        # When the lease ends. A process that was paused may get an order before its timer.
+        # When the lease expires. A process that was paused may receive a command before its timer fires.
         self._lease_ns = 0
         self._pangu = self._parts.pangu(self.process.owner, self.machine, f"{self.process.owner.name}")
         if self._held:
@@ -157,7 +157,7 @@ class EcsHost:
 
     def hello(self) -> m.HelloHost:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
-        # What is ordered before the answer comes was ordered without knowing what this message says.
+        # Commands that arrive before the reply were issued without knowledge of this message.
         self._session = 0
         self._told = self.held
         running = tuple([(one.id, one.boot, one.is_up) for one in self.guests.values()])
@@ -166,7 +166,7 @@ class EcsHost:
     def registered(self, reply: m.Welcome) -> int:
         """See :class:`~feitian_sim.runtime.registration.Worker`."""
         if self._told != self.held:
-            # Fuxi has given or taken resources while the registration was under way.
+            # Fuxi granted or revoked resources while the registration was in flight.
             self._register()
             return 0
         self._session = reply.session
@@ -186,7 +186,7 @@ class EcsHost:
     # The lease
 
     def _renew(self, sent_ns: int) -> None:
-        """The master has answered what was sent then: for a lease from that time on, it starts nothing elsewhere."""
+        """Renew the lease from ``sent_ns``. Until it expires, the master starts no instance of this host elsewhere."""
         self._lease_ns = max(self._lease_ns, sent_ns + self._parts.config.hosts.lease)
         self._await_end_of_lease()
 
@@ -196,8 +196,7 @@ class EcsHost:
         self._lease = self.process.later(max(0, self._lease_ns - self._sim.now), self._end_all, "lease")
 
     def _elided(self, elided: bool) -> None:
-        """Heartbeats without an event are answered all the time, so the lease is renewed until they are explicit
-        again."""
+        """Elided heartbeats count as answered, so the lease stays valid until heartbeats are explicit again."""
         if not elided:
             self._lease_ns = self._sim.now + self._parts.config.hosts.lease
             self._await_end_of_lease()
@@ -251,7 +250,7 @@ class EcsHost:
         return disk
 
     def _disk_failed(self, guest: Guest, error: SimulatedError) -> None:
-        """An instance whose disk fails ends, or as soon as it goes on. The master boots it again, here or elsewhere."""
+        """Stop an instance whose disk failed, now or when it resumes. The master reboots it, here or elsewhere."""
         guest.failure = str(error)
         if self.guests.get(guest.id) is guest:
             code = error.code if isinstance(error, PanguRefused) else ""
@@ -273,7 +272,7 @@ class EcsHost:
             self._sim.emit(facts.BootBegan(record.id, record.boot, name, record.cores, record.memory_bytes, *rule))
 
     def _leave(self, guest: Guest) -> None:
-        """An instance runs here no more."""
+        """Remove an instance that no longer runs here."""
         if self.guests.get(guest.id) is not guest:
             return
         del self.guests[guest.id]
@@ -318,7 +317,7 @@ class EcsHost:
         send_until_answered(self.process.owner, call, _RETRY_NS, heard)
 
     def _over(self, guest: Guest, why: str) -> None:
-        """End an instance that was not ordered to end, and tell the master."""
+        """Stop an instance without a command from the master, and notify the master."""
         if self.guests.get(guest.id) is guest:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, why))
             guest.owner.kill()
@@ -340,7 +339,7 @@ class EcsHost:
             self._run(self._shut_down(guest, call, order.why))
 
     def _shut_down(self, guest: Guest, call: IncomingCall, why: str) -> Steps:
-        """End an instance in order: it computes no more, and its disks are flushed and free."""
+        """Shut an instance down cleanly: stop its computation, then flush and release its disks."""
         if self.guests.get(guest.id) is guest:
             self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, why))
             guest.is_moving = True
@@ -349,13 +348,13 @@ class EcsHost:
                 for disk in tuple(guest.disks.values()):
                     yield from disk.close()
             except SimulatedError:
-                # Whoever opens them next fences this host.
+                # The next host to open them fences this one.
                 pass
             guest.io.kill()
         call.reply(m.Done())
 
     def _for_guest(self, guest: Guest, call: IncomingCall, steps: Steps) -> None:
-        """Carry out an order for an instance. It fails if the instance ends or leaves before."""
+        """Execute a command for an instance. It fails if the instance ends or migrates away first."""
 
         def ended() -> None:
             if not call.answered:
@@ -399,7 +398,7 @@ class EcsHost:
         except (MigrationFailed, SimulatedError) as failure:
             error = str(failure)
         else:
-            # It is paused, and its disks are closed. The master alone says where it goes on.
+            # It is paused, and its disks are closed. Only the master decides where it resumes.
             self._sim.trace(facts.BootEnded, guest.id, guest.boot, source)
             host = (yield self._ask_master(m.SwitchHost(guest.id, guest.boot, source, target))).host
             error = "" if host == target else "the master wants it to stay"
@@ -407,7 +406,7 @@ class EcsHost:
                 self._tell_began(guest)
         if host == target:
             error = yield from self._hand_over(guest, target)
-            # Its operations are the target's from now on. The order is answered first.
+            # Its operations belong to the target from now on. The command is answered first.
             self.process.later(0, io.kill)
         elif host == source:
             yield from self._go_on(guest)
@@ -417,7 +416,7 @@ class EcsHost:
         return m.Refused(INSTANCE_STATUS, error) if error else m.Done()
 
     def _hand_over(self, guest: Guest, target: str) -> Generator[Any, Any, str]:
-        """Give an instance to its new host; returns why it is lost, or nothing."""
+        """Hand an instance over to its new host; returns why it was lost, or an empty string."""
         del self.guests[guest.id]
         until_ns = self._sim.now + self._parts.config.hosts.timeout
         while guest.owner.alive and guest.machine is self.machine:
@@ -425,7 +424,7 @@ class EcsHost:
                 yield self.process.endpoint.ask(host_at(target), m.TakeInstance(self.machine.name, guest), _TAKE_NS)
             except CallFailed as failure:
                 if self._sim.now >= until_ns and guest.machine is self.machine:
-                    # The master has it boot anew.
+                    # The master reboots it.
                     guest.owner.kill()
                     return str(failure)
                 yield self._sim.timeout(_RETRY_NS)
@@ -440,7 +439,7 @@ class EcsHost:
         return answered
 
     def _go_on(self, guest: Guest) -> Steps:
-        """Let a paused instance run here, with its disks."""
+        """Open the disks of a paused instance and resume it here."""
         try:
             for disk in tuple(guest.disks.values()):
                 yield from disk.open(self._pangu, guest.io.process, self._images)
@@ -458,7 +457,7 @@ class EcsHost:
         guest.owner.resume()
 
     def _take(self, call: IncomingCall) -> None:
-        """Another host sends an instance whose host this is from now on."""
+        """Accept an instance that migrates here from another host."""
         sent: m.TakeInstance = call.message
         guest: Guest = sent.guest
         # It may have been here before, and have left or ended since.
@@ -477,15 +476,15 @@ class EcsHost:
         call.reply(m.Taken())
 
     def _refuse(self, guest: Guest) -> None:
-        """End an instance that arrives where it has no place any more. The master boots it again."""
+        """Stop an arriving instance that this host can no longer run. The master reboots it."""
         self._sim.emit(facts.InstanceDown(guest.id, guest.boot, self.machine.name, "host-closed"))
         guest.owner.kill()
-        # The master misses a host that has not registered since it started.
+        # If the host has not registered since it started, the master detects that by timeout.
         if self._registration is not None:
             self._tell_master(m.InstanceEnded(self.machine.name, guest.id, guest.boot, "host-closed"), guest)
 
     def _arrive(self, guest: Guest) -> Steps:
-        """Go on with an instance that another host has sent, unless the master has given it up meanwhile."""
+        """Resume an instance that migrated here, unless the master no longer wants it."""
         wanted = yield self._ask_master(m.InstanceBooted(self.machine.name, guest.id, guest.boot))
         if wanted.is_wanted:
             self._tell_began(guest)
@@ -523,7 +522,7 @@ class EcsHost:
         return m.Done()
 
     def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
-        """A disk that an instance has here."""
+        """The guest on this host that has the disk attached, and the disk; None if there is none."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
         return next((one for one in disks if one[1].record.id == record.id), None)
 
@@ -536,7 +535,7 @@ class EcsHost:
             self._run(_answer(call, self._copy_free_disk(order)))
 
     def _copy_free_disk(self, order: m.CopyDisk) -> Steps:
-        """A disk that no instance has is opened for the copy."""
+        """Open a detached disk and copy it."""
         disk = LayeredDisk(self._sim, order.disk)
         yield from disk.open(self._pangu, self._run, self._images)
         return (yield from self._copy_disk(disk, order))
@@ -564,7 +563,7 @@ class EcsHost:
 
 
 def _answer(call: IncomingCall, steps: Steps) -> Steps:
-    """Answer an order with what the steps return, or with their error."""
+    """Reply to a command with the result of the steps, or with their error."""
     try:
         answer = yield from steps
     except SimulatedError as error:

@@ -1,10 +1,10 @@
-"""Shared cores of a host: its instances compete for them when they want more than there are.
+"""Shared cores of a host: CPU contention among its instances when demand exceeds capacity.
 
-Each instance runs at most as many computations at once as it has virtual processors. While the host has a core for each
-of them, all run at full speed. Otherwise the cores are shared max-min fairly, weighted by virtual processors, as the
-Linux scheduler does between control groups; the computations of one instance share what it gets evenly.
+Each instance runs at most one computation per vCPU. While the host has a core for each of them, all run at full speed.
+Otherwise the cores are shared max-min fairly, weighted by vCPUs, as the Linux scheduler does between control groups; the
+computations of one instance split its share evenly.
 
-An instance may also keep a part of its processors busy steadily, without end and without an event.
+An instance may also have a steady background CPU load, which never ends and needs no events.
 """
 
 from __future__ import annotations
@@ -20,8 +20,10 @@ from feitian_sim.kernel import Owner
 
 
 class _Computation:
-    """Computation under way; ``left_ns`` is the rest of it at ``since_ns``, at full speed. ``parts``: changes of
-    speed."""
+    """A computation in progress.
+
+    ``left_ns``: the work remaining at ``since_ns``, at full speed. ``parts``: counts changes of speed.
+    """
 
     __slots__ = ("args", "left_ns", "parts", "since_ns", "speed", "then")
 
@@ -35,7 +37,7 @@ class _Computation:
 
 
 class VirtualCores:
-    """Virtual processors of one instance, with what runs and waits there. They move with the instance."""
+    """The vCPUs of one instance, with their running and queued computations. They migrate with the instance."""
 
     __slots__ = ("_steady", "_under_way", "_waiting", "cores", "count", "owner", "share")
 
@@ -44,7 +46,7 @@ class VirtualCores:
         self.count = count
         #: The host's cores, None while the instance is paused.
         self.cores: SharedCores | None = None
-        #: Share that it gets of the cores that it wants.
+        #: Fraction of its CPU demand that it gets.
         self.share = 1.0
         self._steady = 0
         self._under_way: dict[_Computation, None] = {}
@@ -52,11 +54,11 @@ class VirtualCores:
 
     @property
     def wanted(self) -> int:
-        """Thousandths of cores that it could use now."""
+        """Its current CPU demand in millicores."""
         return min(self.count * MILLICORES, len(self._under_way) * MILLICORES + self._steady)
 
     def keep_busy(self, millicores: int) -> None:
-        """Compute steadily on so many thousandths of cores from now on, beside all else."""
+        """Set the steady background load, in millicores."""
         before, self._steady = self.wanted, millicores
         self._changed(before)
 
@@ -65,7 +67,7 @@ class VirtualCores:
             self.cores.wants(self.wanted - before)
 
     def compute(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
-        """Compute as soon as a virtual processor is free, then call."""
+        """Compute as soon as a vCPU is free, then call ``then``."""
         one = _Computation(duration_ns, then, args)
         if len(self._under_way) >= self.count:
             self._waiting.append(one)
@@ -83,7 +85,7 @@ class VirtualCores:
         if one.speed:
             takes_ns = one.left_ns if one.speed == 1.0 else int(one.left_ns / one.speed)
             sim.call_later(takes_ns, self._over, one, one.parts)
-        # Else the host has given its cores back: it waits until it gets some.
+        # Otherwise the host has no cores: the computation waits until it gets some.
 
     def _settle(self, one: _Computation) -> None:
         """Count what was computed since the last change of speed."""
@@ -105,7 +107,7 @@ class VirtualCores:
         self.owner.run(one.then, *one.args)
 
     def pace_changed(self) -> None:
-        """Go on at another speed."""
+        """Reschedule the running computations at the new speed."""
         for one in self._under_way:
             self._settle(one)
             self._go(one)
@@ -118,7 +120,7 @@ class VirtualCores:
             self.cores.leave(self)
 
     def go_on(self) -> None:
-        """Go on computing on the host that it has joined."""
+        """Resume computing on the host that it has joined."""
         for one in self._under_way:
             self._go(one)
 
@@ -130,28 +132,28 @@ class SharedCores:
         self.sim = machine.sim
         self._machine = machine
         self._members: dict[VirtualCores, None] = {}
-        # All in thousandths of cores: what there is, what instances want, and what is busy.
+        # All in millicores: capacity, demand and usage.
         self._there = 0
         self._wanted = 0
         self._busy = 0
         #: Speed of a core: below 1 on a slow machine.
         self.speed = 1.0
-        #: Thousandths of cores that instances wanted, over time.
+        #: CPU demand of the instances in millicores, over time.
         self.wanted = TimeIntegral(machine.sim)
-        #: Thousandths of cores that instances wanted and did not get, over time.
+        #: Unmet demand (steal time) in millicores, over time.
         self.stolen = TimeIntegral(machine.sim)
         self._stolen_now = 0
         machine.cpu.on_pace(self._pace_changed)
 
     def open(self, millicores: int) -> None:
-        """Have so many thousandths of cores from now on."""
+        """Set the capacity, in millicores."""
         self._there = millicores
         self._share()
         self._count_load()
 
     @property
     def demand(self) -> tuple[int, int]:
-        """Thousandths of cores that instances could use now, and those of them that they do not get."""
+        """The current CPU demand of the instances and its unmet part, in millicores."""
         return self._wanted, self._stolen_now
 
     def _pace_changed(self) -> None:
@@ -162,21 +164,21 @@ class SharedCores:
                 one.pace_changed()
 
     def join(self, one: VirtualCores) -> None:
-        """An instance computes here from now on."""
+        """Add an instance's vCPUs to this host."""
         self._members[one] = None
         one.cores, one.share = self, 1.0
         one.go_on()
         self.wants(one.wanted)
 
     def leave(self, one: VirtualCores) -> None:
-        """An instance computes here no more."""
+        """Remove an instance's vCPUs from this host."""
         if one in self._members:
             del self._members[one]
             one.cores = None
             self.wants(-one.wanted)
 
     def wants(self, more: int) -> None:
-        """An instance wants so many thousandths of cores more; negative: fewer."""
+        """Change the demand by ``more`` millicores, which may be negative."""
         was_short = self._wanted > self._there
         self._wanted += more
         self.wanted.change(more)
@@ -194,10 +196,10 @@ class SharedCores:
             self._stolen_now = stolen
 
     def _share(self) -> None:
-        """Share the cores out."""
+        """Divide the cores by weighted max-min fairness."""
         busy = [one for one in self._members if one.wanted]
         left, weight = float(self._there), sum([one.count for one in busy])
-        # Those that want least for their weight first: what they leave is for the others.
+        # Lowest demand per weight first: the unused share goes to the others.
         for one in sorted(busy, key=lambda one: one.wanted / one.count):
             got = min(float(one.wanted), left * one.count / weight)
             left, weight = left - got, weight - one.count

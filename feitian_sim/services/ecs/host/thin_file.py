@@ -1,7 +1,7 @@
-"""Thin file: a random access file of Pangu that takes space only where it was written.
+"""Thin file: a thin-provisioned random access file of Pangu, which takes space only where it was written.
 
-It is a folder of segments, each a file of one chunk, made at the first write to its place. A segment is opened at its
-first use, and then any other host that had it is fenced. So a large disk costs no more than what is used of it.
+It is a folder of segments, each a file of one chunk, created at the first write to its range. A segment is opened at its
+first use, which fences any other host that had it. So a large disk costs only as much as is used of it.
 """
 
 from __future__ import annotations
@@ -28,13 +28,13 @@ class ThinFile:
         self.path = path
         self._segment_bytes = segment_bytes
         self._block_bytes = block_bytes
-        # Segments that are there: each open, None if it was not used yet, or an event while it is being opened.
+        # Existing segments: the open file, None if not used yet, or an event while it is being opened.
         self._segments: dict[int, BlockFile | CallEvent | None] = {}
         self._has_folder = False
         self._unflushed: dict[int, None] = {}
 
     def open(self) -> Steps:
-        """Learn which segments there are. Raises :class:`PanguError`."""
+        """List the existing segments. Raises :class:`PanguError`."""
         try:
             names = yield from self._pangu.list(self.path)
         except PanguRefused as refused:
@@ -45,7 +45,7 @@ class ThinFile:
         self._segments = {int(name): None for name in names}
 
     def _segment(self, number: int) -> Generator[Any, Any, BlockFile]:
-        """An open segment; made if it is not there."""
+        """An open segment; created if it does not exist."""
         while True:
             found = self._segments.get(number)
             if isinstance(found, BlockFile):
@@ -81,7 +81,7 @@ class ThinFile:
         return (yield from self._pangu.open_blocks(path, takes_over=True))
 
     def _parts(self, offset: int, length: int) -> Iterator[tuple[int, int, int]]:
-        """A range by segments: the number of each, where the range begins in it, and how long it is there."""
+        """Split a range by segments: segment number, offset in the segment, and length."""
         while length:
             number, start = divmod(offset, self._segment_bytes)
             here = min(length, self._segment_bytes - start)
@@ -166,7 +166,7 @@ class ThinFile:
 
 
 def _caught(steps: Steps) -> Generator[Any, Any, PanguError | None]:
-    """Take the steps; the error with which they ended, if any."""
+    """Run the steps; returns the error with which they ended, if any."""
     try:
         yield from steps
     except PanguError as failure:

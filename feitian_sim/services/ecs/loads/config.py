@@ -27,7 +27,7 @@ class InstanceChanges(StrictModel):
 
 
 class InstancesLoad(PacedLoad):
-    """Instances that are made, used and deleted. They begin when ECS has hosts and images."""
+    """Instances that are created, used and deleted. The load starts when ECS has hosts and images."""
 
     kind: Literal["ecs-instances"]
     user: str = Field(
@@ -97,10 +97,10 @@ class InstancesLoad(PacedLoad):
 
 
 class InstanceTraceLoad(Load):
-    """Replay of a trace of instances: each is made at its arrival and deleted at the end of its lifetime.
+    """Replay of a trace of instances: each is created at its arrival and deleted at the end of its lifetime.
 
-    It gets the smallest flavour that has as many processors and as much memory. Instances that are larger than any
-    flavour, or want GPUs, are left out and counted.
+    It gets the smallest flavour with enough vCPUs and memory. Instances that are larger than any flavour, or need GPUs,
+    are skipped and counted.
     """
 
     kind: Literal["ecs-trace"]

@@ -9,7 +9,7 @@ from feitian_sim.runtime.custom_classes import Named, taken_apart
 from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.ecs.loads.packing_config import PackingLoad
 
-#: The class that a user's own extends, with the methods that it must have.
+#: The base class of a user's own class, with the methods that it must have.
 HOST_POLICY = ("feitian_sim.services.ecs.placement.HostPolicy", ("choose",))
 
 

@@ -1,4 +1,4 @@
-"""Load of instances of ECS: each is made, changed now and then, and deleted at the end of its life."""
+"""Load of instances of ECS: each is created, changed now and then, and deleted at the end of its lifetime."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from feitian_sim.workloads.trace_span import AFTER_THE_END
 from feitian_sim.workloads.traces import InstanceRequest, Selection, read_requests
 
 _GIB = 1 << 30
-#: Pause of a client without ``think`` for whose instance there is no room or quota. Source: own assumption.
+#: Backoff of a client without ``think`` after a capacity or quota error. Source: own assumption.
 _REFUSED_NS = SECOND
 
 
@@ -67,7 +67,7 @@ class InstanceUsers:
         return self._pace.check()
 
     def _begin(self, number: int, ended: Ended) -> None:
-        """Make an instance. What happens to it is drawn by its own stream."""
+        """Create an instance. Its lifecycle is drawn from its own stream."""
         draws = self._context.stream(self.name, f"instance-{self._pace.begun}", "life")
         self._sim.process(self._live(draws, ended))
 
@@ -96,7 +96,7 @@ class InstanceUsers:
             try:
                 yield from self._change(name, disks, draws)
             except EcsError:
-                # It is in the account of errors. The instance goes on.
+                # The error is already counted. The instance keeps running.
                 continue
         yield self._sim.timeout(max(0, until_ns - self._sim.now))
         del self._disks[name]
@@ -225,7 +225,7 @@ class InstanceTrace:
                 yield self._sim.timeout(max(0, until_ns - self._sim.now))
                 yield from self._client.change(name, "delete")
         except EcsError:
-            # It is in the account of errors.
+            # The error is already counted.
             pass
         self._ended += 1
 

@@ -1,6 +1,6 @@
-"""Wrong requests to ECS. The fixture is an instance that runs, one that is stopped, and a free disk.
+"""Invalid requests to ECS. The fixture is a running instance, a stopped instance, and a free disk.
 
-Requests above the quota and above all hosts need flavours of these sizes in the scenario.
+Requests that exceed the quota or every host need flavours of these sizes in the scenario.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ class EcsTenant(Tenant):
         self._operator = cell.client_of(self.operator_endpoint(), name, name=f"{name}-operator")
         flavours = cell.config.flavours
         self._smallest = min(flavours, key=lambda one: (flavours[one].cores, flavours[one].memory))
-        # Tokens of the fixture: they are the same in each try.
+        # Idempotency tokens of the fixture: the same in every attempt.
         self._tokens = [self.new_name() for _ in range(3)]
-        # The hosts that each instance was ever given.
+        # The hosts on which each instance was ever placed.
         self._hosts: dict[str, dict[str, None]] = {}
         self.sim.facts.subscribe(InstancePlaced, self._placed)
 
@@ -129,13 +129,13 @@ class EcsTenant(Tenant):
         return found
 
     def _see(self, user: str) -> Steps:
-        """To another user the instance must look like one that is not there."""
+        """To another user the instance must appear not to exist."""
         described: m.Described = yield from self._ask(m.Describe(user, self._stopped, "stopped"))
         if described.found is None:
             raise EcsError(errors.NO_INSTANCE)
 
     def _stay(self) -> Steps:
-        """Migrate the instance to its first host. That is wrong as long as it had no other."""
+        """Migrate the instance to its first host. That is invalid as long as it has had no other."""
         hosts = self._hosts[self._running]
         error = None
         if len(hosts) == 1:

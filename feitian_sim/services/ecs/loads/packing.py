@@ -1,6 +1,6 @@
-"""``instance-packing`` load: a trace's requests for instances are placed on hosts, one by one.
+"""``instance-packing`` load: bin packing of a trace's instance requests onto hosts, one by one.
 
-No service takes part, and no simulated time passes: only the decisions are made that the master of ECS would make.
+No service takes part and no simulated time passes: only the placement decisions of the ECS master are made.
 """
 
 from __future__ import annotations
@@ -32,17 +32,17 @@ from feitian_sim.workloads.traces import InstanceRequest, read_requests
 
 
 class InstancePacking:
-    """One replay; it tells how full the hosts are each time that another tenth of the cluster was asked for."""
+    """One replay; it emits the hosts' utilisation each time another tenth of the cluster has been requested."""
 
     def __init__(self, config: PackingLoad, name: str) -> None:
         self.config = config
         self.name = name
         self.placed = 0
         self.refused = 0
-        # Instances on each host, hosts with instances, and the most there were.
+        # Instances on each host; hosts with instances, and the peak of that number.
         self._instances: list[int] = []
         self._used = self._most_used = 0
-        # What will leave: when, a number, and what it has taken.
+        # Heap of departures: time, sequence number, and allocation.
         self._leaving: list[tuple[int, int, Placed]] = []
 
     def setup(self, context: LoadContext) -> None:
@@ -108,7 +108,7 @@ class InstancePacking:
         self._sim.emit(LoadComplete(self.name))
 
     def _place(self, request: InstanceRequest, need: Need) -> None:
-        """Free what has left until the request arrives, and place it."""
+        """Free the instances that ended before the request arrives, and place it."""
         leaving = self._leaving
         while leaving and leaving[0][0] <= request.arrive_ns:
             placed = heappop(leaving)[2]
@@ -144,7 +144,7 @@ def _capacity(machine: MachineConfig) -> Capacity:
 
 
 def need_of(request: InstanceRequest) -> Need:
-    """What the requested instance takes of its host."""
+    """The resources that the requested instance needs on its host."""
     return Need(request.millicores, request.memory_bytes, request.gpu_thousandths, request.gpu_models)
 
 

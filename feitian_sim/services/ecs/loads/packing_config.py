@@ -25,8 +25,8 @@ Multiple = Annotated[
 class PackingLoad(Load):
     """Placement decisions alone: a trace's requests for instances on hosts, at one instant.
 
-    The instances come and go in the order of the trace's clock; or nothing leaves, and requests come until enough was
-    asked for (``ask``).
+    Either instances come and go in the order of the trace's clock, or none leaves and requests arrive until they reach a
+    share of the capacity (``ask``).
     """
 
     kind: Literal["instance-packing"]

@@ -7,11 +7,11 @@ from feitian_sim.kernel import Fact, fact
 
 @fact("ecs.packing")
 class HostsPacked(Fact):
-    """Requests for so much of a cluster have come, and how full its hosts are now.
+    """Utilisation of the hosts after a given share of the cluster has been requested.
 
-    ``asked_percent``: of the GPUs, or of the virtual processors where there are no GPUs. ``is_end``: whether it is the
-    last of the load. ``most_used_hosts``: most hosts with instances at a time. Stranded is what is free and of no use
-    for the next request, as an expected value.
+    ``asked_percent``: of the GPUs, or of the vCPUs where there are no GPUs. ``is_end``: whether it is the last fact of
+    the load. ``most_used_hosts``: peak number of hosts with instances. Stranded is the expected free capacity that the
+    next request cannot use.
     """
 
     load: str

@@ -1,11 +1,11 @@
-"""The controller of one term of the master: it brings every instance to its goal.
+"""The controller of one term of the master: it reconciles every instance to its desired state.
 
-The records say what is to be: each instance's goal, its host, and the number of its boot. Any difference from what the
-hosts say leads to an order, which is repeated until it is answered. So a new master only reads the records and waits
-for the hosts to register; then it goes on where the one before ended.
+The records hold the desired state: each instance's goal, its host, and its boot number. Any difference from what the
+hosts report leads to a command, which is retried until it is answered. So after a failover the new master only reads the
+records and waits for the hosts to register; then it continues where its predecessor stopped.
 
-At most one boot of an instance runs. A boot begins on another host only after the one before has ended: its host has
-said so, or is dead. A host that is cut off stops its instances itself, before it counts as dead.
+At most one boot of an instance runs. A boot starts on another host only after the previous one has ended: its host has
+reported that, or is dead. A partitioned host stops its instances itself before it is declared dead.
 """
 
 from __future__ import annotations
@@ -30,9 +30,9 @@ from feitian_sim.services.ecs.records import Disk, Instance
 
 _CALL_NS = 5 * SECOND
 _RETRY_NS = SECOND
-#: A migration, or the end of an instance, is answered when it is over.
+#: Deadline of commands to migrate or stop an instance, which are answered only on completion.
 _LONG_NS = 600 * SECOND
-#: Pause before an instance boots again that ended by itself; doubled up to the longest.
+#: Backoff before rebooting an instance that ended by itself; doubled up to the maximum.
 _AGAIN_NS = SECOND
 _LONGEST_AGAIN_NS = 60 * SECOND
 
@@ -74,21 +74,21 @@ class Controller:
         self.on_removed: Callable[[tuple[Disk, ...]], object] = lambda _: None
         self._is_over = False
         self._look: Timer | None = None
-        #: Instances whose latest boot has begun to serve.
+        #: Instances whose latest boot has started to serve.
         self.booted: dict[str, int] = {}
-        # Instances that are to run, and for which no host has room.
+        # Pending instances: they should run, but no host has room.
         self._homeless: dict[str, str] = {}
-        # When an instance ended that is to run.
+        # When each instance that should run went down.
         self._down_ns: dict[str, int] = {}
-        # Of instances that end by themselves: the pause before the next boot, and when it is over.
+        # For instances that end by themselves: the backoff before the next boot, and when it expires.
         self._pauses: dict[str, tuple[int, int]] = {}
-        # Instances that move, each with its target.
+        # Migrating instances, each with its target.
         self._moving: dict[str, str] = {}
-        # Called when an instance has changed; each says whether it is done.
+        # Callbacks for changes of an instance; each returns whether it is done.
         self._watchers: dict[str, list[Callable[[], bool]]] = {}
 
     def begin(self) -> None:
-        """Go on with what is in the records. What runs is known when the hosts have registered."""
+        """Resume from the records. What is running is known once the hosts have registered."""
         for instance in self.instances.values():
             if instance.host:
                 self.roster.restore(instance, instance.host)
@@ -103,7 +103,7 @@ class Controller:
     # Hosts
 
     def look(self) -> None:
-        """Look for dead hosts, now and when one may be."""
+        """Check for dead hosts, and schedule the next check."""
         if self._is_over:
             return
         for host in self.roster.silent(self._sim.now):
@@ -126,12 +126,12 @@ class Controller:
         return self._sim.now
 
     def compare(self, host: Host, hello: m.HelloHost) -> None:
-        """A host has registered: compare what runs there with what is to run."""
+        """Reconcile a host that has registered: compare what runs there with the desired state."""
         running = {name: (boot, is_up) for name, boot, is_up in hello.running}
         for name in list(host.instances):
             instance = self.instances[name]
             if instance.host != host.name:
-                # It is on its way here. The source host says how that ends.
+                # It is migrating here. The source host reports the outcome.
                 continue
             boot, is_up = running.pop(name, (0, False))
             if boot != instance.boot:
@@ -139,18 +139,18 @@ class Controller:
             elif is_up:
                 self._is_up(instance)
             self._pursue(self.instances.get(name))
-            # What was ordered under the last registration is ordered again.
+            # Resend the commands of the previous registration.
             self._tell(name)
         for name, (boot, _) in running.items():
             now = self.instances.get(name)
-            # One that has just moved away from here is sent to its new host.
+            # An instance that has just migrated away is still being handed over to its new host.
             if now is None or now.boot != boot or self.booted.get(name) == boot:
                 self._order_end(host, name, boot, gentle=False)
         self._house_the_homeless()
         self.look()
 
     def host_lost(self, host: Host) -> None:
-        """A host is dead: its instances start elsewhere."""
+        """Handle a dead host: restart its instances elsewhere."""
         here = [one for one in map(self.instances.__getitem__, host.instances) if one.host == host.name]
         self._sim.emit(facts.HostLost(host.name, len(here)))
         for instance in here:
@@ -159,7 +159,7 @@ class Controller:
             self._pursue(self.instances.get(instance.id))
 
     def _ended(self, instance: Instance, why: str) -> None:
-        """The boot of an instance has certainly ended, and with it its place on the host."""
+        """Record that the boot of an instance has certainly ended, and free its allocation on the host."""
         self.booted.pop(instance.id, None)
         target = self._moving.pop(instance.id, "")
         for host in filter(None, (instance.host, target)):
@@ -172,25 +172,25 @@ class Controller:
     # Instances
 
     def needs_place(self, name: str, host: str) -> bool:
-        """Whether an instance is to be on a host, or is on its way there."""
+        """Whether an instance is assigned to a host or is migrating there."""
         instance = self.instances.get(name)
         return instance is not None and host in (instance.host, self._moving.get(name))
 
     @property
     def waiting(self) -> int:
-        """Number of instances that are to run, and for which no host has room."""
+        """Number of pending instances: they should run, but no host has room."""
         found = [self.instances.get(name) for name in self._homeless]
         return len([one for one in found if one is not None and one.goal == "running" and not one.host])
 
     def _replace(self, instance: Instance, then: Callable[[], object] | None = None, **changes: Any) -> Instance:
-        """Change the record of an instance, as it is by now."""
+        """Update the current record of an instance."""
         changed = replace(self.instances[instance.id], **changes)
         self.log.write((changed,), then)
         self._tell(instance.id)
         return changed
 
     def _pursue(self, instance: Instance | None) -> None:
-        """Take the next step towards the goal of an instance."""
+        """Reconcile an instance: take the next step towards its goal."""
         if instance is None or self._is_over:
             return
         if instance.goal == "running":
@@ -218,7 +218,7 @@ class Controller:
         self._sim.emit(facts.InstancePlaced(instance.id, instance.boot, instance.host, *amounts, why))
 
     def _house(self, instance: Instance) -> None:
-        """Find a host for an instance that is to run; without any, it waits for one."""
+        """Place an instance on a host. If none fits, it stays pending."""
         why = self._homeless.pop(instance.id, "started")
         is_paused = self._sim.now < self._pauses.get(instance.id, (0, 0))[1]
         host = "" if is_paused else self.roster.place(instance)
@@ -248,8 +248,10 @@ class Controller:
         then: Callable[[Any], object] = lambda _: None,
         deadline_ns: int = _CALL_NS,
     ) -> None:
-        """Give a host an order until it answers, as long as it lives. ``make(session)``: when it has registered anew, the
-        order is given anew."""
+        """Send a command to a host. Retry until it replies or is declared dead.
+
+        ``make(session)`` builds the command, so that a retry uses the host's latest registration.
+        """
         endpoint = self._process.endpoint
 
         def holds() -> bool:
@@ -265,7 +267,7 @@ class Controller:
         send_until_answered(self._process.owner, call, _RETRY_NS, answered, is_needed=holds)
 
     def _order_boot(self, instance: Instance) -> None:
-        """Have an instance boot, as soon as the number of this boot is in the log: no other boot ever has it."""
+        """Boot an instance once its boot number is durable in the log, so that the number is never reused."""
 
         def order(session: int) -> m.BootInstance:
             now = self.instances[instance.id]
@@ -279,7 +281,7 @@ class Controller:
         self.log.write((), durable)
 
     def _is_boot(self, instance: Instance) -> bool:
-        """Whether this boot of an instance is still to run there."""
+        """Whether this boot of an instance should still run on its host."""
         now = self.instances.get(instance.id)
         if now is None or now.goal != "running":
             return False
@@ -313,7 +315,7 @@ class Controller:
         self._tell(instance.id)
 
     def set_goal(self, instance: Instance, goal: Any, then: Callable[[], object]) -> None:
-        """Bring an instance to another goal; ``then()`` when that is in the log."""
+        """Set the desired state of an instance; ``then()`` when that is in the log."""
         if goal == "running":
             self._homeless[instance.id] = "started"
         self._pursue(self._replace(instance, then, goal=goal))
@@ -341,10 +343,10 @@ class Controller:
             _LONG_NS,
         )
 
-    # What hosts say
+    # Reports from hosts
 
     def booted_there(self, call: IncomingCall) -> None:
-        """The program of an instance runs."""
+        """Handle a host's report that the program of an instance is running."""
         said: m.InstanceBooted = call.message
         instance = self.instances.get(said.instance)
         is_wanted = instance is not None and (instance.boot, instance.host) == (said.boot, said.machine)
@@ -362,7 +364,7 @@ class Controller:
         self._tell(instance.id)
 
     def ended_there(self, call: IncomingCall) -> None:
-        """An instance has ended that was to run."""
+        """Handle a host's report that an instance ended unexpectedly."""
         said: m.InstanceEnded = call.message
         instance = self.instances.get(said.instance)
         is_wanted = instance is not None and (instance.boot, instance.host) == (said.boot, said.machine)
@@ -435,7 +437,7 @@ class Controller:
         self._placed(self._replace(instance, host=target, boot=boot), "moved")
 
     def switch(self, call: IncomingCall) -> None:
-        """All memory of a paused instance is with the target: that is its host as soon as it is in the log."""
+        """Switch a paused instance to the target, which has all its memory. The log entry commits the switch."""
         said: m.SwitchHost = call.message
         instance = self.instances.get(said.instance)
         if instance is None or instance.boot != said.boot or instance.goal != "running":
@@ -444,7 +446,7 @@ class Controller:
         if self._may_switch(instance, said):
             self._moved(instance, said.target, instance.boot)
             self._process.later(self.config.hosts.timeout, self._arrived, instance.id, instance.boot, said.target)
-        # Also if an answer was lost.
+        # Also if an earlier reply was lost.
         host = self.instances[instance.id].host
         self.log.write((), partial(call.reply, m.RunsOn(host)))
 
@@ -453,7 +455,7 @@ class Controller:
         return is_moving and self.roster.hosts[said.target].is_alive
 
     def _arrived(self, name: str, boot: int, target: str) -> None:
-        """An instance must have gone on at its new host by now. If not, its memory is lost, and it boots anew."""
+        """Migration deadline: reboot the instance if it has not resumed on the target."""
         instance = self.instances.get(name)
         if self._is_over or instance is None or self.booted.get(name) == boot:
             return
@@ -473,8 +475,11 @@ class Controller:
         return next((host for host in self.roster.hosts.values() if host.is_alive), None)
 
     def ask_host_of(self, name: str, make: Callable[[int, Instance], object], then: Callable[[], object]) -> None:
-        """Give an order to the host of an instance, then call. If the instance moves or boots anew before it is done, its
-        next host gets the order; when it has none, nothing is left to do."""
+        """Send a command to the host of an instance, then call ``then``.
+
+        If the instance migrates or reboots first, its next host gets the command; if it has no host, nothing is left to
+        do.
+        """
         asked: list[object] = [None]
 
         def done(_: object) -> None:
@@ -498,7 +503,7 @@ class Controller:
         self._watch(name, look)
 
     def vacate(self, name: str, is_back: bool, then: Callable[[], object]) -> None:
-        """Move all instances away from a host, or let it have some again; ``then()`` when that is done."""
+        """Drain all instances from a host, or return it to service; ``then()`` when that is done."""
         host = self.roster.vacate(name, not is_back)
         if is_back:
             self._house_the_homeless()
@@ -521,7 +526,7 @@ class Controller:
                 continue
             return
         if host.instances and self._sim.now < until_ns:
-            # They boot, or no other host has room yet.
+            # The remaining instances are booting, or no other host has room yet.
             self._process.later(_RETRY_NS, go_on)
         else:
             then()

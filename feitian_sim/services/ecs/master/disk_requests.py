@@ -1,8 +1,8 @@
 """Requests of users to the master about disks and snapshots.
 
-A snapshot needs no pause. The disk gets a new file, which takes all writes from then on; what the older one has is copied
-into a *layer*, a file that never changes. Then the layer takes the place of the older file. A disk that is made from a
-snapshot has the same layers and a file of its own. A layer is deleted when nothing has it any more.
+A snapshot needs no pause. The disk gets a new file, which takes all writes from then on; the content of the older file is
+copied into a *layer*, an immutable file, which then replaces it. A disk that is made from a snapshot has the same layers
+and a file of its own. A layer is deleted when nothing references it any more.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ class DiskRequests:
         self._log = controller.log
         self._disks = self._log.all(Disk)
         self._snapshots = self._log.all(Snapshot)
-        # Disks that are being detached, and the number of the last order about a disk.
+        # Disks that are being detached, and the sequence number of the last attach or detach command.
         self._leaving: dict[str, None] = {}
         self._orders = 0
         controller.on_removed = self.removed
@@ -75,20 +75,20 @@ class DiskRequests:
         return disk
 
     def free(self, user: str, name: str) -> Disk:
-        """A disk that no instance has. Raises :class:`EcsError`."""
+        """A disk that is not attached. Raises :class:`EcsError`."""
         disk = self._disk(user, name)
         if disk.instance:
             raise EcsError(errors.DISK_STATUS, f"{name} is attached to {disk.instance}: detach it first")
         return disk
 
     def attachable(self, user: str, name: str) -> Disk:
-        """A disk that an instance can get. Raises :class:`EcsError`."""
+        """A disk that can be attached. Raises :class:`EcsError`."""
         disk = self.free(user, name)
         self._check_is_whole(disk)
         return disk
 
     def _check_is_whole(self, disk: Disk) -> None:
-        """While a disk is copied, its host alone has it. Raises :class:`EcsError`."""
+        """Raise :class:`EcsError` if a snapshot of the disk is in progress: only its host may use it then."""
         if len(disk.files) > 1:
             raise EcsError(errors.DISK_STATUS, f"a snapshot of {disk.id} is just being made")
 
@@ -145,7 +145,7 @@ class DiskRequests:
         self._log.write(changes, attached)
 
     def _detach(self, call: IncomingCall, disk: Disk, instance: Instance) -> None:
-        """The host gives a disk up before anybody else can have it."""
+        """Detach a disk. Its host releases it before another instance can attach it."""
         device = next(device for device, name in instance.disks if name == disk.id)
         self._leaving[disk.id] = None
 
@@ -160,9 +160,9 @@ class DiskRequests:
         self._controller.ask_host_of(instance.id, partial(self._plug, device), detached)
 
     def _plug(self, device: str, session: int, instance: Instance) -> m.PlugDisk:
-        """The order that gives an instance the disk which it is to have as this device now, perhaps none.
+        """The command that sets a device of an instance to its currently desired disk, or to none.
 
-        An order that is repeated late may find that another one has followed it.
+        It is built from the current state, since a late retry may have been superseded by another command.
         """
         now = self._controller.instances.get(instance.id, instance)
         name = dict(now.disks).get(device, "")
@@ -190,7 +190,7 @@ class DiskRequests:
     # Snapshots
 
     def take_snapshot(self, call: IncomingCall) -> None:
-        """Begin a snapshot of a disk."""
+        """Start a snapshot of a disk."""
         asked: m.CreateSnapshot = call.message
         name = f"s-{asked.token}"
         if name in self._snapshots:
@@ -211,7 +211,7 @@ class DiskRequests:
         self._log.write((grown, made), begun)
 
     def _copy(self, name: str) -> Steps:
-        """Have a host copy what the older file of a disk has into a layer; again if the host fails."""
+        """Have a host copy the older file of a disk into a layer; retry if the host fails."""
         start_ns, tries = self._sim.now, 0
         while not self._controller.is_over:
             snapshot = self._snapshots.get(name)
@@ -225,7 +225,7 @@ class DiskRequests:
             host = self._controller.host_for(disk)
             if host is not None:
                 tries += 1
-                # What a host has left unfinished is never taken for the whole.
+                # Each attempt has its own path, so a partial layer is never mistaken for a complete one.
                 layer = layer_path(f"{name}.{self._controller.epoch}.{tries}")
                 order = m.CopyDisk(host.session, disk, layer)
                 try:
@@ -239,7 +239,7 @@ class DiskRequests:
             yield self._sim.timeout(_RETRY_NS)
 
     def _settle(self, snapshot: Snapshot, layer: str, size_bytes: int, start_ns: int) -> None:
-        """The layer takes the place of the file that was copied."""
+        """Replace the copied file with the layer."""
         disk = self._disks[snapshot.disk]
         layers = (*disk.layers, layer) if size_bytes else disk.layers
         settled = replace(disk, layers=layers, files=disk.files[-1:])
@@ -272,7 +272,7 @@ class DiskRequests:
         self._log.write(((Snapshot, snapshot.id),), deleted)
 
     def describe(self, call: IncomingCall, found: Any) -> None:
-        """Tell the state of a disk or a snapshot, perhaps as soon as it is ready."""
+        """Reply with the state of a disk or a snapshot, optionally waiting until it is ready."""
         asked: m.Describe = call.message
         if isinstance(found, Snapshot):
             state = "ready" if found.is_ready else "progressing"
@@ -289,7 +289,7 @@ class DiskRequests:
 
 
 def check_token(made: Instance | Disk | Snapshot | None, user: str) -> None:
-    """Raises :class:`EcsError` if what a request's token has made is another user's."""
+    """Raises :class:`EcsError` if the resource created with a request's token belongs to another user."""
     if made is not None and made.user != user:
         raise EcsError(errors.PARAMETER, "another user has used this token")
 

@@ -1,4 +1,4 @@
-"""Requests of users to the master about instances: what they need, what is refused, and what follows."""
+"""Requests of users to the master about instances: validation, quotas and execution."""
 
 from __future__ import annotations
 
@@ -49,17 +49,17 @@ class InstanceRequests:
             m.CreateSnapshot: disks.take_snapshot,
             m.DeleteSnapshot: disks.delete_snapshot,
         }
-        # Instances and virtual processors of each user, and what was made by which token.
+        # Instances and vCPUs of each user, and the instance that each token created.
         self._used: dict[str, tuple[int, int]] = {}
         self._made: dict[str, str] = {}
         for instance in controller.instances.values():
-            # One that is being deleted has left the quota.
+            # An instance that is being deleted no longer counts against the quota.
             if instance.goal != "deleted":
                 self._count(instance.user, 1, instance.cores)
             self._made[instance.token] = instance.id
 
     def serve(self, call: IncomingCall) -> None:
-        """Carry out a request, or refuse it."""
+        """Execute a request, or reject it."""
         try:
             self._handlers[type(call.message)](call)
         except EcsError as error:

@@ -1,7 +1,7 @@
-"""The host roster of the master: which hosts are there, and what is free on each.
+"""The master's host registry: which hosts exist, and what is free on each.
 
-A host is dead when it has been silent for too long (:class:`~feitian_sim.runtime.failure_detector.FailureDetector`). The
-rows of the host table stay: a host that returns has the one that it had.
+A host is dead when its heartbeats time out (:class:`~feitian_sim.runtime.failure_detector.FailureDetector`). Rows of the
+host table are never removed: a host that returns gets its old row.
 """
 
 from __future__ import annotations
@@ -34,22 +34,24 @@ _SESSION_BITS = 32
 
 @dataclass(slots=True)
 class Host:
-    """Host. ``session``: the number of its registration with this master; orders of earlier ones are not for it."""
+    """Host. ``session``: the number of its registration with this master; it rejects commands of earlier ones."""
 
     name: str
     session: int = 0
     is_alive: bool = False
-    #: Thousandths of cores and bytes of memory that it has registered with.
+    #: Millicores and bytes of memory that it has registered with.
     held: tuple[int, int] = (0, 0)
-    #: Whether an operator wants it empty.
+    #: Whether an operator is draining it.
     is_vacated: bool = False
     #: Ids of the instances that have a place on it.
     instances: dict[str, None] = field(default_factory=dict)
 
 
 class Roster:
-    """The hosts of one term of a master. ``machines``: the number of each machine, by its name; ``epoch``: that of the
-    term."""
+    """The hosts of one term of a master.
+
+    ``machines``: the number of each machine, by its name; ``epoch``: that of the term.
+    """
 
     def __init__(
         self,
@@ -68,17 +70,17 @@ class Roster:
         # No two terms have a session in common.
         self._sessions = epoch << _SESSION_BITS
         self.hosts: dict[str, Host] = {}
-        # What each instance has taken, and where: two places while it moves.
+        # The allocations of each instance: two while it migrates.
         self._placed: dict[str, list[Placed]] = {}
         #: Instances by rack. One that migrates counts at its source.
         self.rack_sizes: Counter[int] = Counter()
         #: Called after each change of the hosts or of what is free on them.
         self.on_change: Callable[[], object] = lambda: None
 
-    # Life
+    # Liveness
 
     def hello(self, hello: HelloHost, now_ns: int) -> Host:
-        """A host has registered: it begins a new session."""
+        """Register a host, which starts a new session."""
         host = self._host(hello.machine)
         self._sessions += 1
         host.session = self._sessions
@@ -116,7 +118,7 @@ class Roster:
         self._detector.elide(self._machines[name], elided)
 
     def silent(self, now_ns: int) -> list[Host]:
-        """The hosts that are dead since this look."""
+        """The hosts that this check newly declares dead."""
         found = [self.hosts[name] for name in self._silent_names(now_ns) if name in self.hosts]
         return [host for host in found if self.died(host)]
 
@@ -124,28 +126,28 @@ class Roster:
         return [self._names[number] for number in self._detector.silent(now_ns)]
 
     def died(self, host: Host) -> bool:
-        """A host is dead; whether that is news. One that died before this term may have instances in the log."""
+        """Mark a host dead; returns whether it was alive or still has instances, perhaps from an earlier term."""
         was_alive, host.is_alive = host.is_alive, False
         self._open(host)
         return was_alive or bool(host.instances)
 
     def next_look_ns(self, now_ns: int) -> int | None:
-        """When to look for silent hosts again."""
+        """When to check for silent hosts again."""
         return self._detector.next_look_ns(now_ns)
 
     def vacate(self, name: str, is_vacated: bool) -> Host:
-        """Place no instances on a host any more, or again."""
+        """Close a host to new instances, or reopen it."""
         host = self._host(name)
         host.is_vacated = is_vacated
         self._open(host)
         return host
 
-    # Places of instances
+    # Allocations of instances
 
     def place(self, instance: Instance, *, avoid: str = "", only: str = "") -> str:
-        """Find a host for an instance, and take what it needs there; empty when none has room.
+        """Find a host for an instance and allocate its resources there; empty when none has room.
 
-        ``avoid``: a host that is out of the question; ``only``: the only one that is not.
+        ``avoid``: a host to exclude; ``only``: the only host to consider.
         """
         rows = [self._row(avoid)] if avoid else []
         if only:
@@ -173,7 +175,7 @@ class Roster:
         return name
 
     def free(self, instance: str, name: str) -> None:
-        """An instance has left a host."""
+        """Free the allocation of an instance on a host."""
         row = self._row(name)
         self._count(instance, -1)
         for placed in [one for one in self._placed.get(instance, ()) if one.host == row]:
@@ -190,7 +192,7 @@ class Roster:
             self.rack_sizes[int(self._table.rack[self._placed[instance][0].host])] += change
 
     def places(self) -> dict[str, list[str]]:
-        """The instances that have taken something of each host."""
+        """The instances that have an allocation on each host."""
         found: dict[str, list[str]] = {name: [] for name in self.hosts}
         for instance, places in self._placed.items():
             for placed in places:
@@ -199,12 +201,12 @@ class Roster:
 
     @property
     def table(self) -> HostTable:
-        """What the hosts have and have free."""
+        """The capacity and free resources of the hosts."""
         return self._table
 
 
 def need_of(instance: Instance) -> Need:
-    """What an instance takes of its host."""
+    """The resources that an instance needs on its host."""
     return Need(instance.cores * MILLICORES, instance.memory_bytes)
 
 

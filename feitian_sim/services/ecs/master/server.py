@@ -49,7 +49,7 @@ class MasterParts:
     programs: Programs
     pangu: Callable[[ServerProcess, str], PanguClient]
     stream: Callable[[str], Stream]
-    #: Called when a term has begun or ended.
+    #: Called when a term has started or ended.
     on_turn: Callable[[], object]
     #: Called after each change of the hosts or of what is free on them.
     on_hosts_change: Callable[[], object]
@@ -107,7 +107,7 @@ class EcsMaster(ElectedServer[Term]):
         parts.on_turn()
 
     def _tell_recorded(self, records: Sequence[Change]) -> None:
-        """Publish for checkers what the log has of instances."""
+        """Emit the instance records of the log, for checkers."""
         if self._sim.facts.wants(InstanceRecorded):
             for one in records:
                 if isinstance(one, Instance):
@@ -119,7 +119,7 @@ class EcsMaster(ElectedServer[Term]):
             self.step_down()
 
     def ended(self, term: Term) -> None:
-        """Give no more orders."""
+        """Stop sending commands."""
         term.controller.end()
         self._parts.on_turn()
 
@@ -135,7 +135,7 @@ class EcsMaster(ElectedServer[Term]):
 
 def _hello(term: Term, call: IncomingCall) -> None:
     host = term.controller.roster.hello(call.message, term.controller.now_ns)
-    # Before the first order of this session.
+    # Reply before the first command of this session.
     call.reply(m.Welcome(term.epoch, host.session, call.message.sent_ns))
     term.controller.compare(host, call.message)
 

@@ -18,5 +18,5 @@ class BestFit(ResourcePolicy):
     kind: Literal["best-fit"] = "best-fit"
 
     def choose(self, hosts: HostTable, need: Need, allowed: Mask, uniform: float) -> int:
-        """The allowed host with the least free. The instance takes the same from each, so it makes no difference."""
+        """The allowed host with the least free. The instance needs the same on each host, so its need is ignored."""
         return lowest(hosts, self.free_share(hosts), allowed)

@@ -23,17 +23,17 @@ from feitian_sim.services.ecs.placement.policy import HostPolicy, lowest, points
 
 #: Hosts that are scored at once; it bounds the memory.
 _AT_ONCE = 64
-#: GPUs beyond which the logistic function is 0 or 1.
+#: Number of GPUs beyond which the logistic function saturates at 0 or 1.
 _SURE = 40.0
 
 
 class FragmentationGradientDescent(HostPolicy):
     """Fragmentation gradient descent: the host whose *fragmentation* grows least.
 
-    Fragmentation is the expected amount of free GPUs that the next instance cannot use, if it is drawn from those that
-    are usually asked for (:attr:`HostTable.expected`). The score is the logistic function of the GPUs by which it
-    falls, in whole points (see :func:`points`). Source: "Beware of Fragmentation", USENIX ATC 2023, sec. 4, and the
-    simulator published with it.
+    Fragmentation is the expected amount of free GPUs that the next instance cannot use, if it is drawn from the typical
+    requests (:attr:`HostTable.expected`). The score is the logistic function of the GPUs by which it falls, in whole
+    points (see :func:`points`). Source: "Beware of Fragmentation", USENIX ATC 2023, sec. 4, and the simulator published
+    with it.
     """
 
     kind: Literal["fragmentation"] = "fragmentation"
@@ -56,13 +56,13 @@ class FragmentationGradientDescent(HostPolicy):
         return lowest(hosts, hosts.scored((self.coverage, need), allowed, score), allowed)
 
     def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """The card with which the fragmentation grows least."""
+        """The GPU with which the fragmentation grows least."""
         return int(self._growth(hosts, need, np.array([host]))[:, 0].argmin())
 
     def _growth(self, hosts: HostTable, need: Need, some: Integers) -> Floats:
         """The growth in GPUs of the fragmentation of some hosts that have room for the instance.
 
-        There is a row for each card that a share may be on.
+        There is a row for each GPU on which a fractional request may be placed.
         """
         usual = hosts.expected.most_frequent(self.coverage)
         parts = [some[at : at + _AT_ONCE] for at in range(0, len(some), _AT_ONCE)]
@@ -73,7 +73,7 @@ def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: Frequent
     free, cards = hosts.free[:, some], hosts.cards[:, some]
     if 0 < need.gpu_thousandths < WHOLE_CARD:
         has_room = cards >= need.gpu_thousandths
-        # The share is on the first card in the first case, and so on.
+        # Case n puts the share on GPU n.
         then = cards[:, None] - need.gpu_thousandths * np.eye(len(cards), dtype=np.int64)[:, :, None]
     else:
         has_room = np.ones((1, len(some)), dtype=np.bool_)
@@ -81,7 +81,7 @@ def _growth_of_few(hosts: HostTable, need: Need, some: Integers, usual: Frequent
         is_taken = is_whole & (is_whole.cumsum(axis=0) * WHOLE_CARD <= need.gpu_thousandths)
         then = np.where(is_taken, 0, cards)[:, None]
     left = free - np.array([need.millicores, need.memory_bytes, need.gpu_thousandths])[:, None]
-    # The case before comes first.
+    # The first case is the state before the placement.
     free = np.stack([free] + [left] * then.shape[1], axis=1)
     useless = _useless_gpus(hosts, some, free, np.concatenate([cards[:, None], then], axis=1), usual)
     return np.where(has_room, (useless[1:] - useless[0]) / (usual.requests * WHOLE_CARD), np.inf)
@@ -106,9 +106,9 @@ def _useless_gpus(hosts: HostTable, some: Integers, free: Integers, cards: Integ
 
 
 def stranded(hosts: HostTable) -> tuple[int, int]:
-    """Thousandths of processors and of GPUs that are free, and that the next instance cannot use, as an expected value.
+    """Expected millicores and thousandths of GPUs that are free but unusable by the next instance.
 
-    The next instance is drawn from those that are usually asked for.
+    The next instance is drawn from the typical requests.
     """
     usual = hosts.expected.most_frequent()
     cores = 0

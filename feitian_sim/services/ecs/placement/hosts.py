@@ -1,7 +1,7 @@
-"""The host table: what each host has and has free, as the policies that choose hosts see it. Pure.
+"""The host table: the capacity and free resources of each host, as placement policies see them. Pure.
 
-Virtual processors may be oversubscribed; memory and GPUs never are. The cards of a host are counted one by one, since a
-share of a GPU lies on one card. All amounts are integers, in arrays with a column for each host.
+vCPUs may be oversubscribed; memory and GPUs never are. The GPUs of a host are tracked individually, since a fractional
+request must fit on one GPU. All amounts are integers, in arrays with a column for each host.
 """
 
 from __future__ import annotations
@@ -19,17 +19,17 @@ Integers = npt.NDArray[np.int64]
 Floats = npt.NDArray[np.float64]
 Mask = npt.NDArray[np.bool_]
 
-#: Rows of :attr:`HostTable.free` and :attr:`HostTable.capacity`: thousandths of virtual processors, bytes of memory,
-#: thousandths of GPUs.
+#: Rows of :attr:`HostTable.free` and :attr:`HostTable.capacity`: thousandths of vCPUs, bytes of memory, thousandths of
+#: GPUs.
 CPU, MEMORY, GPU = range(3)
 #: A whole GPU in thousandths.
 WHOLE_CARD = 1000
-#: Rows of the table before those of the cards.
+#: Rows of the table before those of the individual GPUs.
 _RACK, _MODEL, _OPEN, _LARGEST, _WHOLE, _CHANGED, _RANK, _CARDS = range(6, 14)
 _FEWEST_COLUMNS = 64
 #: Number of distinct values of a uniform draw.
 _RANKS = 1 << 53
-#: Scores that are remembered, each for all hosts.
+#: Maximum number of cached score arrays, each for all hosts.
 _MOST_SCORES = 512
 
 
@@ -45,7 +45,7 @@ class Capacity:
 
 @record
 class Taken:
-    """What an instance has taken of a host, with the numbers of its cards."""
+    """The allocation of an instance on a host, with the numbers of its GPUs."""
 
     need: Need
     cards: tuple[int, ...] = ()
@@ -54,8 +54,8 @@ class Taken:
 class HostTable:
     """Host table: hosts by index, with their racks, capacities and free resources.
 
-    ``oversubscription``: virtual processors for each core. ``ties``: the stream from which each host's :attr:`rank` is
-    drawn; without it, hosts rank in the order in which they were added.
+    ``oversubscription``: vCPUs for each core. ``ties``: the stream from which each host's :attr:`rank` is drawn; without
+    it, hosts rank in the order in which they were added.
     """
 
     def __init__(self, oversubscription: float = 1.0, ties: Stream | None = None) -> None:
@@ -76,16 +76,16 @@ class HostTable:
         return len(self.names)
 
     def _show(self) -> None:
-        """Give the rows of the table their names."""
+        """Bind the named views of the table's rows."""
         shown = self._table[:, : len(self.names)]
         #: Free resources and capacities, each with the rows CPU, MEMORY and GPU.
         self.free: Integers = shown[0:3]
         self.capacity: Integers = shown[3:6]
         #: Position of the rack in ``racks``.
         self.rack: Integers = shown[_RACK]
-        #: Free thousandths of each card; a row for each number of a card, 0 where a host has none of this number.
+        #: Free thousandths of each GPU; a row for each GPU number, 0 where a host has no such GPU.
         self.cards: Integers = shown[_CARDS:]
-        #: Free thousandths of the emptiest card, and number of cards that are wholly free.
+        #: Free thousandths of the emptiest GPU, and number of GPUs that are wholly free.
         self.largest_share: Integers = shown[_LARGEST]
         self.whole_cards: Integers = shown[_WHOLE]
         #: Of hosts with equal scores, policies take the one with the lowest rank.
@@ -130,7 +130,7 @@ class HostTable:
         return self._index[name]
 
     def remove(self, index: int) -> None:
-        """Place no more instances on a host. Those that are there keep what they have."""
+        """Place no more instances on a host. Existing instances keep their allocations."""
         self._open[index] = 0
 
     def restore(self, index: int) -> None:
@@ -138,8 +138,7 @@ class HostTable:
         self._open[index] = 1
 
     def resize(self, index: int, capacity: Capacity) -> None:
-        """Give a host another capacity of processors and memory. Its instances keep what they have, also when it is now
-        too small for them."""
+        """Change a host's CPU and memory capacity. Its instances keep their allocations, even if they exceed it."""
         cores = round(capacity.millicores * self.oversubscription)
         for row, amount in ((CPU, cores), (MEMORY, capacity.memory_bytes)):
             self.free[row, index] += amount - self.capacity[row, index]
@@ -158,7 +157,7 @@ class HostTable:
         return mask
 
     def can_bear(self, need: Need) -> Mask:
-        """The open hosts that have so much free."""
+        """The open hosts that have room for ``need``."""
         mask: Mask = self.free[CPU] >= need.millicores
         mask &= self.free[MEMORY] >= need.memory_bytes
         mask &= self._open > 0
@@ -177,13 +176,15 @@ class HostTable:
         return mask
 
     def fullest_card(self, index: int, thousandths: int) -> int:
-        """The card of a host with the least free that has so much free. Raises ValueError when none has."""
+        """The fullest GPU of a host that has ``thousandths`` free. Raises ValueError when none has."""
         free = self.cards[:, index].tolist()
         return min((left, card) for card, left in enumerate(free) if left >= thousandths)[1]
 
     def take(self, index: int, need: Need, card: int | None = None) -> Taken:
-        """Take what an instance needs of a host. ``card``: where a share of a GPU is taken; by default the fullest card
-        that has room."""
+        """Allocate an instance's need on a host.
+
+        ``card``: the GPU for a fractional request; by default the fullest one that has room.
+        """
         cards: tuple[int, ...] = ()
         if 0 < need.gpu_thousandths < WHOLE_CARD:
             cards = (self.fullest_card(index, need.gpu_thousandths) if card is None else card,)
@@ -195,11 +196,11 @@ class HostTable:
         return taken
 
     def take_again(self, index: int, taken: Taken) -> None:
-        """Take just this of a host: what is known to be there, for example after a fail-over."""
+        """Restore a known allocation on a host, for example after a failover."""
         self._change(index, taken, -1)
 
     def give_back(self, index: int, taken: Taken) -> None:
-        """Free what an instance has taken."""
+        """Free the allocation of an instance."""
         self._change(index, taken, 1)
 
     def _change(self, index: int, taken: Taken, sign: int) -> None:
@@ -223,17 +224,17 @@ class HostTable:
     # Policies that look ahead
 
     def expect(self, needs: Mapping[Need, int]) -> None:
-        """Say which instances are usually asked for, each with its frequency."""
+        """Set the typical requests, each with its frequency."""
         self.expected = ExpectedNeeds(needs)
         self._scores.clear()
 
     def scored(self, key: Hashable, allowed: Mask, score: Callable[[Integers], Any]) -> Floats:
-        """The scores of all hosts under ``key``; only those of the allowed ones mean something.
+        """The cached scores of all hosts under ``key``; only those of the allowed hosts are valid.
 
-        ``score`` gives the scores of some hosts, from their resources alone. It is called for those that have changed
-        since the same key was asked for, and only for one of several with the same resources.
+        ``score`` computes the scores of some hosts from their resources alone. It is called for hosts that have changed
+        since the last query with this key, and only once for hosts with equal resources.
         """
-        # The key that was asked for last is last; the first one is forgotten.
+        # LRU order: the most recently used key is last; the first is evicted.
         kept = self._scores.pop(key, None)
         if kept is None or kept.shape[1] < len(self.names):
             kept = np.full((2, len(self.names)), -1.0)
@@ -249,7 +250,7 @@ class HostTable:
         return cast(Floats, scores)
 
     def _alike(self, some: Integers) -> tuple[Integers, Integers]:
-        """The places of hosts that have all different resources, and for each host the number of the one like it."""
+        """Group hosts with equal resources: the position of one host per group, and the group of each host."""
         resources = (self.free[:, some], np.sort(self.cards[:, some], axis=0), self._model[None, some])
         rows = np.ascontiguousarray(np.concatenate(resources).T)
         whole_rows = rows.view((np.void, rows.itemsize * rows.shape[1]))

@@ -1,4 +1,4 @@
-"""What instances take of their hosts, and what is usually asked for. Pure."""
+"""Resource needs of instances, and the distribution of typical requests. Pure."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from feitian_sim.kernel import record
 
 @record
 class Need:
-    """What an instance takes of its host.
+    """The resources that an instance needs on its host.
 
-    ``gpu_thousandths``: below 1000 a share of one card, otherwise whole cards. ``gpu_models``: those it accepts, empty
-    for any.
+    ``gpu_thousandths``: below 1000 a share of one GPU, otherwise whole GPUs. ``gpu_models``: those it accepts, empty for
+    any.
     """
 
     millicores: int
@@ -27,7 +27,7 @@ class Need:
 
 @dataclass(frozen=True, slots=True)
 class FrequentNeeds:
-    """Needs with their frequencies. ``rows`` are processors, memory, GPUs, frequencies, with a column for each need."""
+    """Needs with their frequencies. ``rows`` are CPU, memory, GPUs, frequencies, with a column for each need."""
 
     needs: tuple[Need, ...]
     rows: npt.NDArray[np.int64]
@@ -35,14 +35,14 @@ class FrequentNeeds:
 
 
 class ExpectedNeeds:
-    """The needs of the instances that are usually asked for, with their frequencies, for policies that look ahead."""
+    """The needs of typical requests, with their frequencies, for policies that look ahead."""
 
     def __init__(self, needs: Mapping[Need, int]) -> None:
         self._needs = sorted(needs.items(), key=lambda item: -item[1])
         self._found: dict[float, FrequentNeeds] = {}
 
     def most_frequent(self, coverage: float = 1.0) -> FrequentNeeds:
-        """The most frequent ones, which together have this share of all requests."""
+        """The most frequent needs, which together cover this share of all requests."""
         if coverage not in self._found:
             wanted, needs, rows = coverage * sum([count for _, count in self._needs]), [], []
             for need, count in self._needs:

@@ -1,4 +1,4 @@
-"""The placer: chooses a host for an instance and takes what the instance needs there, in one step. Pure."""
+"""The placer: chooses a host for an instance and allocates its resources there, in one step. Pure."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from feitian_sim.services.ecs.placement.policy import HostPolicy, chosen
 
 @record
 class Placed:
-    """An instance on a host: the host's index, what it has taken there, and the name of its group, if it has one."""
+    """An instance on a host: the host's index, its allocation there, and the name of its group, if any."""
 
     host: int
     taken: Taken
@@ -38,7 +38,7 @@ class Placer:
     def place(self, need: Need, group: PlacementGroup | None = None, *, except_on: Sequence[int] = ()) -> Placed | None:
         """Place an instance; None when no host may take it.
 
-        ``except_on``: hosts that are out of the question, such as the one from which it moves away.
+        ``except_on``: hosts to exclude, such as the source of a migration.
         """
         hosts = self.hosts
         self._learn(need)
@@ -58,24 +58,24 @@ class Placer:
         return Placed(host, hosts.take(host, need, card), group.name if group is not None else "")
 
     def restore(self, placed: Placed) -> None:
-        """Count an instance that is known to be there: after a fail-over, or on a host that was given."""
+        """Restore a known placement: after a failover, or on a host that was specified."""
         self.hosts.take_again(placed.host, placed.taken)
         if placed.group:
             self.groups.enter(placed.group, placed.host)
 
     def free(self, placed: Placed) -> None:
-        """Free what an instance has taken."""
+        """Free the allocation of an instance."""
         self.hosts.give_back(placed.host, placed.taken)
         if placed.group:
             self.groups.leave(placed.group, placed.host)
 
     def expect(self, needs: Mapping[Need, int]) -> None:
-        """Say which instances are usually asked for, with their frequencies, instead of learning it."""
+        """Set the typical requests with their frequencies, instead of learning them."""
         self.hosts.expect(needs)
         self._next_lesson = 0
 
     def _learn(self, need: Need) -> None:
-        """Count what is asked for, and tell the host table each time that the number of requests has doubled."""
+        """Count the request, and update the host table each time the number of requests has doubled."""
         self._asked[need] = self._asked.get(need, 0) + 1
         self._count += 1
         if self._count == self._next_lesson:

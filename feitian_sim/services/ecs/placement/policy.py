@@ -18,8 +18,8 @@ _ROWS = {"cpu": CPU, "memory": MEMORY, "gpu": GPU}
 class HostPolicy(StrictModel):
     """The base class of host policies; its fields are the options. Check yours with ``feitian_sim.testing``.
 
-    A policy changes nothing, and gives the same answer for the same arguments. Its only chance is ``uniform``, a draw
-    between 0 and 1 for this decision.
+    A policy has no side effects, and returns the same answer for the same arguments. Its only randomness is ``uniform``,
+    a draw between 0 and 1 for this decision.
     """
 
     @abstractmethod
@@ -27,7 +27,7 @@ class HostPolicy(StrictModel):
         """The index of one of the ``allowed`` hosts, which all have room; -1 when none is."""
 
     def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """The card of the chosen host on which a share of a GPU lies: the fullest one that has room."""
+        """The GPU of the chosen host for a fractional request: the fullest one that has room."""
         return hosts.fullest_card(host, need.gpu_thousandths)
 
 
@@ -42,9 +42,9 @@ class ResourcePolicy(HostPolicy):
     )
 
     def free_share(self, hosts: HostTable, needs: tuple[int, int, int] | None = None) -> Floats:
-        """The sum of each host's free resources as shares of the most that any host has.
+        """The sum of each host's free resources as shares of the largest capacity of any host.
 
-        ``needs``: amounts of processors, memory and GPUs whose shares are the weights in the sum.
+        ``needs``: amounts of CPU, memory and GPUs whose shares are the weights in the sum.
         """
         total: Floats = np.zeros(len(hosts))
         for resource in self.resources:

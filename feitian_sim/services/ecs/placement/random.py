@@ -15,7 +15,7 @@ _ENOUGH = 1 << 26
 
 
 class RandomFit(HostPolicy):
-    """Any host that has room, each equally likely, and any of its cards: the yardstick of the others."""
+    """Any host that has room, each equally likely, and any of its GPUs: the baseline for the other policies."""
 
     kind: Literal["random"] = "random"
 
@@ -28,6 +28,6 @@ class RandomFit(HostPolicy):
         return int(candidates[np.argpartition(hosts.rank[candidates], place)[place]])
 
     def card(self, hosts: HostTable, host: int, need: Need, uniform: float) -> int:
-        """Any card that has room. The draw chose the host by its leading digits; the next ones choose the card."""
+        """Any GPU that has room. The draw chose the host by its leading digits; the next ones choose the GPU."""
         candidates = np.flatnonzero(hosts.cards[:, host] >= need.gpu_thousandths)
         return int(candidates[int(uniform * _ENOUGH % 1 * len(candidates))])

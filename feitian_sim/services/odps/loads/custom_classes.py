@@ -9,7 +9,7 @@ from feitian_sim.runtime.lint import KeyPath
 from feitian_sim.services.odps.config import PROGRAM_STATEMENT
 from feitian_sim.services.odps.loads.config import OdpsQueriesLoad
 
-#: The class that a user's own extends, with the methods that it must have.
+#: The base class of a user's own class, with the methods that it must have.
 MAP_REDUCE = ("feitian_sim.services.odps.map_reduce.MapReduceProgram", ("map", "reduce"))
 
 

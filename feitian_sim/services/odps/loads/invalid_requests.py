@@ -1,4 +1,4 @@
-"""Wrong requests to ODPS. The fixture is a table with one empty partition, and a table of which no rows are known."""
+"""Invalid requests to ODPS. The fixture is a table with one empty partition, and a table with unknown rows."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ class OdpsTenant(Tenant):
         self._cell.when_ready(then)
 
     def _run(self, text: str, project: str = "", client: OdpsClient | None = None) -> Generator[Any, Any, Answer]:
-        """Run a statement without the facts by which the invariants of right statements judge."""
+        """Run a statement without emitting the facts that the invariants of valid statements check."""
         request = m.RunStatement(self.new_name(), self.name, project or self._project, text)
         return (client or self._client).carry_out(request)
 

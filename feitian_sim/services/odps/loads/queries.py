@@ -58,7 +58,7 @@ class QueryClients:
     def __init__(self, config: OdpsQueriesLoad, name: str) -> None:
         self.config = config
         self.name = name
-        # Where the statements of a file begin, as words for their errors.
+        # Where each statement starts in its file, formatted for error messages.
         self._places: dict[str, str] = {}
 
     def setup(self, context: LoadContext) -> None:

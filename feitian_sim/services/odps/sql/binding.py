@@ -34,7 +34,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     """The query with its names resolved.
 
     Raises:
-        SqlError: a table or a column is not there.
+        SqlError: a table or a column does not exist.
     """
     written, query = query, _wrap_distributed_sets(query.copy())
     for select in list(query.find_all(exp.Select)):
@@ -67,7 +67,7 @@ def bind(query: exp.Query, catalogue: Catalogue) -> exp.Query:
     for limited in list(bound.find_all(exp.Query)):
         _break_ties(limited, root=limited is bound)
     for select in bound.find_all(exp.Select):
-        # Where rows are placed is no part of an answer: only the planner sees it.
+        # Row placement does not affect the answer: only the planner sees it.
         if distribute := select.args.get("distribute"):
             select.meta["distribute"] = tuple(key.this.copy() for key in distribute.pop().expressions)
         if select.meta.pop("distribute_evenly", False):
@@ -156,7 +156,7 @@ def _schema(query: exp.Query, catalogue: Catalogue) -> MappingSchema:
 
 
 def _check_columns(bound: exp.Query, schema: MappingSchema) -> None:
-    """Refuse a column that no relation in reach has, with its place and the nearest name."""
+    """Reject a column that no relation in scope has, with its position and the nearest name."""
     scopes = traverse_scope(bound)
     known: dict[int, dict[str, list[str]]] = {}
     for scope in scopes:
@@ -280,7 +280,7 @@ def _members(item: exp.Expr) -> list[exp.Expr]:
 
 
 def _name_outputs(select: exp.Select) -> None:
-    """Two columns of one name get different ones: a, a_2."""
+    """Make duplicate output column names unique: a, a_2."""
     taken: set[str] = set()
     for output in select.selects:
         name, number = output.alias_or_name, 1
@@ -322,7 +322,7 @@ def _order_windows(select: exp.Select) -> None:
 
 
 def _break_ties(query: exp.Query, *, root: bool) -> None:
-    """Order rows that the query's own order leaves open by all columns, where it can be seen."""
+    """Break ties of the query's own order by all columns, where the order is observable."""
     order = query.args.get("order")
     if not query.args.get("limit") and not (root and order):
         return

@@ -21,7 +21,7 @@ class Column:
 
 @dataclass(frozen=True, slots=True)
 class TableSchema:
-    """The columns of a table, without its partition columns, which stand in `partitioned_by`."""
+    """The columns of a table, without its partition columns, which are in `partitioned_by`."""
 
     name: str
     columns: tuple[Column, ...]
@@ -36,11 +36,11 @@ class TableSchema:
 
 @dataclass(frozen=True, slots=True)
 class ColumnStatistics:
-    """Figures of one column; None where they are not known.
+    """Statistics of one column; None where they are not known.
 
-    `width_bytes` is the mean length of a value. `low` and `high` are numbers; dates count in days since 1970.
-    `distinct` does not count NULL. `groups` is set where the other values are not equally frequent, as after COALESCE:
-    for each group of equally frequent values, its share of the rows that are not NULL and its number of values.
+    `width_bytes` is the mean length of a value. `low` and `high` are numbers; dates count in days since 1970. `distinct`
+    does not count NULL. `groups` is set where the other values are not equally frequent, as after COALESCE: for each
+    group of equally frequent values, its share of the rows that are not NULL and its number of values.
     """
 
     distinct: float | None = None
@@ -53,14 +53,14 @@ class ColumnStatistics:
 
 @dataclass(frozen=True, slots=True)
 class TableStatistics:
-    """Rows of a table and figures of its columns, by their names."""
+    """Row count of a table, and statistics of its columns by name."""
 
     rows: int
     columns: Mapping[str, ColumnStatistics] = field(default_factory=lambda: MappingProxyType({}))
 
 
 class Catalogue(Protocol):
-    """What a project's tables look like. Names are in lower case."""
+    """The metadata of a project's tables. Names are in lower case."""
 
     def schema(self, name: str) -> TableSchema | None:
         """The schema of a table, None if there is no such table."""
@@ -69,7 +69,7 @@ class Catalogue(Protocol):
         """All tables, in order."""
 
     def statistics(self, name: str) -> TableStatistics | None:
-        """Figures of a table, None where they are not known."""
+        """Statistics of a table, None where they are not known."""
 
     def partitions(self, name: str) -> tuple[PartitionSpec, ...]:
         """The partitions of a table, in order; empty if it is not partitioned."""
@@ -92,7 +92,7 @@ class Tables:
         return tuple(sorted(self.schemas))
 
     def statistics(self, name: str) -> TableStatistics | None:
-        """Figures of a table, None where they are not known."""
+        """Statistics of a table, None where they are not known."""
         return self.figures.get(name)
 
     def partitions(self, name: str) -> tuple[PartitionSpec, ...]:

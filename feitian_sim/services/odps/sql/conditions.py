@@ -22,7 +22,7 @@ KINDS = {
 
 
 def conjuncts(condition: Expr | None) -> list[Expr]:
-    """The parts of a condition that must all hold. What both sides of an OR ask for is a part of its own."""
+    """The conjuncts of a condition. Terms common to all branches of an OR are factored out."""
     if condition is None:
         return []
     match condition.unnest():

@@ -72,7 +72,7 @@ PARTS = frozenset(
 
 
 class Unplanned(Exception):
-    """A form of query that is not cut, but computed on one instance."""
+    """A form of query that is not cut into stages, but computed on one instance."""
 
 
 def drafts_of(query: exp.Query, catalogue: Catalogue, broadcast_bytes: float, *, gathered: bool = False) -> list[Draft]:
@@ -140,7 +140,7 @@ class _Cutter:
         return self.writer.cut(rows, later, single=True, form=first, count=min(rows.count, first.limit or 0))
 
     def _parts(self, query: exp.Query) -> tuple[Rows, Form]:
-        """The rows of a query before its ORDER BY and LIMIT, and these."""
+        """The rows of a query before its ORDER BY and LIMIT, and those two clauses."""
         if with_ := query.args.get("with_"):
             self._plan_common(query, with_)
         order = tuple(query.args["order"].expressions) if query.args.get("order") else ()
@@ -216,7 +216,7 @@ class _Cutter:
         rows = replace(rows, places=rows.places | places, statistics=rows.statistics | known)
         if select.args.get("distinct"):
             rows = distinct(self.writer, rows, list(outputs))
-            # Its ORDER BY may name a column of the result by what the column is made of.
+            # Its ORDER BY may refer to a result column by the expression that defines it.
             rows = replace(rows, places={output: rows.places[name] for name, output in outputs.items()} | rows.places)
         if distribute and not rows.is_constant:
             rows = self.writer.cut(rows, [*outputs, *order], by=distribute)
@@ -299,7 +299,7 @@ class _Cutter:
         return self._filtered(rows, conditions, later)
 
     def _table(self, name: str, alias: str, conditions: list[Expr]) -> Rows:
-        """The rows of a table, from the partitions that can hold such as the conditions ask for."""
+        """The rows of a table, with partition pruning by the conditions."""
         schema = self._catalogue.schema(name)
         assert schema is not None
         known = self._catalogue.statistics(name)
@@ -364,7 +364,7 @@ class _Cutter:
     def _correlated(
         self, rows: Rows, query: exp.Query, inside: set[str], later: Sequence[Expr], *, stay: bool
     ) -> tuple[Rows, Expr]:
-        """A subquery that uses columns of the outer rows. Its own rows meet them by key, or all go everywhere."""
+        """Plan a correlated subquery: its rows are shuffled by key to meet the outer rows, or broadcast."""
         written = len(self.writer.drafts)
         try:
             return self._meeting(rows, query, inside, later, stay=stay)

@@ -82,12 +82,12 @@ class MaxCompute(Hive):
     GROUP_BY_POSITIONS = True
 
     class Tokenizer(Hive.Tokenizer):
-        """Leaves SHOW and its like as words."""
+        """Tokenizes SHOW and similar commands as plain words."""
 
         COMMANDS = set()  # noqa: RUF012
 
     class Parser(HiveParser):
-        """Reads what Hive's parser would read otherwise."""
+        """Parses the syntax in which MaxCompute differs from Hive."""
 
         FUNCTIONS = {  # noqa: RUF012
             name: _checked_builder(name) for name in ARITY if name in _BUILDERS and name not in _DEFERRED

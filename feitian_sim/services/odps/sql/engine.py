@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 @cache
 def _connection() -> Any:
-    """The engine, with the functions that it lacks."""
+    """The engine, with macros for its missing functions."""
     connection = open_sql_connection()
     for macro in MACROS:
         connection.execute(f"CREATE MACRO {macro}")
@@ -35,10 +35,10 @@ def _connection() -> Any:
 
 
 def run_stage(sql: str, relations: Mapping[str, pa.Table]) -> pa.Table:
-    """The rows that a stage's SQL gives over these relations.
+    """The rows that a stage's SQL returns over these relations.
 
     Raises:
-        SqlError: the engine refuses the text, or fails on the data.
+        SqlError: the engine rejects the text, or fails on the data.
     """
     connection = _connection()
     for name, table in relations.items():
@@ -92,10 +92,10 @@ def _quoted(name: str) -> str:
 
 
 def output_columns(sql: str, relations: Mapping[str, Sequence[Column]]) -> tuple[Column, ...]:
-    """The columns that a SQL text gives over relations with these columns, found without running it.
+    """The columns that a SQL text returns over relations with these columns, found without running it.
 
     Raises:
-        SqlError: the engine refuses the text.
+        SqlError: the engine rejects the text.
     """
     known = []
     for name, columns in relations.items():

@@ -1,4 +1,4 @@
-"""Errors of SQL texts: each says where in the text, what is wrong, and the nearest right name."""
+"""Errors of SQL texts: each has the position in the text, what is wrong, and the nearest valid name."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ INTERNAL = "ODPS-0010000"
 
 
 class SqlError(Exception):
-    """A statement is refused, or has failed.
+    """A statement is rejected, or has failed.
 
-    `line` and `column` begin with 1, and are 0 where the place is not known.
+    `line` and `column` start at 1, and are 0 where the position is not known.
     """
 
     def __init__(self, message: str, line: int = 0, column: int = 0, code: str = SEMANTIC) -> None:

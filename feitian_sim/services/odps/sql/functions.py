@@ -1,7 +1,7 @@
 """Functions and operators of MaxCompute as the engine must compute them.
 
-sqlglot translates most of the dialect. Here is what it or the engine gets wrong, silently or loudly. Each entry is held
-by a test that states the right value. Sources: MaxCompute's and Hive's references of built-in functions.
+sqlglot translates most of the dialect. This module corrects what it or the engine gets wrong or rejects. Each entry is
+covered by a test that states the right value. Sources: MaxCompute's and Hive's references of built-in functions.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
 
     from sqlglot.expressions import Expr
 
-#: Functions that the engine lacks, or computes otherwise, in its own SQL.
+#: Functions that are missing in the engine, or computed differently there, in its own SQL.
 MACROS = (
     "getdate() AS MAKE_TIMESTAMP(0)",
     "as_time(t) AS TRY_CAST(t AS TIMESTAMP)",
@@ -37,7 +37,7 @@ MACROS = (
     "LAMBDA p: {'key': SPLIT_PART(p, parts, 1), 'value': SPLIT_PART(p, parts, 2)}))",
 )
 
-#: Parts of a date, as DATEADD and its like name them.
+#: Parts of a date, as DATEADD and similar functions name them.
 PARTS = {
     "year": "year", "yyyy": "year", "month": "month", "mon": "month", "mm": "month", "day": "day", "dd": "day",
     "hour": "hour", "hh": "hour", "minute": "minute", "mi": "minute", "second": "second", "ss": "second",
@@ -55,7 +55,7 @@ FORMATS = (
     ("ss", "%S"),
 )
 
-#: Functions whose value is another one in each run.
+#: Non-deterministic functions.
 RANDOM = (exp.Rand,)
 NOW = (exp.CurrentTimestamp, exp.CurrentDate, exp.CurrentDatetime)
 
@@ -102,12 +102,12 @@ def call(name: str, *arguments: Expr, kind: Any = None) -> Expr:
     return made
 
 
-#: The instant of a run, for which a plan puts a number.
+#: Placeholder for the current time, which the plan replaces with a number.
 INSTANT = call("GETDATE", kind=exp.DType.DATETIME)
 
 
 def _as(kind: exp.DType, node: Expr) -> Expr:
-    """The value in another type; NULL if it has none there."""
+    """The value cast to another type; NULL if the cast fails."""
     made = exp.TryCast(this=node.copy(), to=exp.DataType.build(kind))
     made.type = exp.DataType.build(kind)
     return made
@@ -118,7 +118,7 @@ def _now(node: Expr) -> Expr:
 
 
 def _percentile(node: exp.Quantile | exp.ApproxQuantile) -> Expr:
-    """Between two values it interpolates; the exact one is as good as an approximate one, and the same in each run."""
+    """An exact, interpolating percentile. It also replaces the approximate one, since it is deterministic."""
     return exp.PercentileCont(this=node.this.copy(), expression=node.args["quantile"].copy())
 
 
@@ -137,14 +137,14 @@ def _cast(node: Any) -> Expr:
 
 
 def _like(node: exp.Like) -> Expr:
-    """A backslash in the pattern takes the next character as it is."""
+    """A backslash in the pattern escapes the next character."""
     if isinstance(node.expression, exp.Literal) and "\\" in node.expression.name:
         return exp.Escape(this=node.copy(), expression=exp.Literal.string("\\"))
     return node
 
 
 def _text(node: Any) -> Expr:
-    """Numbers and dates are texts where a text is asked for."""
+    """Cast numbers and dates to text where a text is expected."""
     if family(node.this) in ("number", "time"):
         node.set("this", _as(exp.DType.TEXT, node.this))
     return _substring(node) if isinstance(node, exp.Substring) else node
@@ -198,7 +198,7 @@ def _average(node: exp.Avg) -> Expr:
 
 
 def _binary(node: Any) -> Expr:
-    """A text that meets a number is a DOUBLE; one that meets a date is a date."""
+    """Implicit casts: a text combined with a number becomes a DOUBLE; with a date, a date."""
     one, two = node.this, node.expression
     for mine, other, name in ((one, two, "this"), (two, one, "expression")):
         if family(mine) != "text":
@@ -246,7 +246,7 @@ def _between(node: exp.Between) -> Expr:
 
 
 def _list(node: exp.ArrayAgg) -> Expr:
-    """The elements in order: without it the list would depend on how rows lie on machines."""
+    """The elements sorted, so that the list does not depend on how rows are distributed over machines."""
     value = node.this
     if isinstance(value, exp.Distinct):
         return _set(node)
@@ -378,7 +378,7 @@ def _views(node: exp.Select) -> Expr:
     return node
 
 
-#: What is changed, by kind of node.
+#: The rewrites, by kind of node.
 CHANGES: tuple[tuple[Any, Callable[[Any], Expr]], ...] = (
     ((exp.Cast, exp.TryCast), _cast),
     (TEXTUAL, _text),

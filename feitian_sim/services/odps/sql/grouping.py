@@ -1,6 +1,6 @@
-"""Grouping, windows and DISTINCT: what needs all rows with equal keys on one instance.
+"""Grouping, windows and DISTINCT: operators that need all rows with equal keys on one instance.
 
-An aggregate function works in two steps where it can: partial values where the rows are, merged after the shuffle.
+Aggregation has two phases where possible: partial values are computed locally, and merged after the shuffle.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 #: Functions whose partial values are merged by the function itself.
 ITSELF = (exp.Sum, exp.Min, exp.Max, exp.LogicalAnd, exp.LogicalOr)
-#: What may stand around an aggregate function and belongs to it.
+#: Nodes that may wrap an aggregate function and belong to it.
 AROUND = (exp.Filter, exp.WithinGroup, exp.IgnoreNulls, exp.RespectNulls)
 
 
@@ -86,7 +86,7 @@ def windowed(writer: StageWriter, rows: Rows, later: Sequence[Expr]) -> Rows:
 
 
 def distinct(writer: StageWriter, rows: Rows, outputs: list[Expr]) -> Rows:
-    """Each row once."""
+    """Remove duplicate rows."""
     count = group_count(rows, outputs)
     if rows.spread.keeps_together(rows.place(o) for o in outputs):
         rows = _aggregated(rows, outputs, count)

@@ -29,7 +29,7 @@ class Joiner:
     broadcast_bytes: float
 
     def is_small(self, rows: Rows, later: Sequence[Expr]) -> bool:
-        """Whether the rows, with what is needed of them later, are worth a copy for every instance."""
+        """Whether the rows, with the columns needed later, are small enough to broadcast."""
         return rows.count * row_bytes(rows.needed(later), rows.statistics) <= self.broadcast_bytes
 
     def joined(
@@ -43,7 +43,7 @@ class Joiner:
             kind: INNER, LEFT, RIGHT or FULL.
             on: the conditions, in names.
             later: what is computed after the join.
-            hinted: whether the user asks for a broadcast of the right side (MAPJOIN).
+            hinted: whether the user requests a broadcast of the right side (MAPJOIN).
         """
         if kind == "RIGHT":
             left, right, kind = right, left, "LEFT"
@@ -74,7 +74,7 @@ class Joiner:
     ) -> tuple[Rows, list[tuple[Expr, Expr]]]:
         """The rows shuffled by the left keys, and the pairs by which the other side must be shuffled to meet them.
 
-        Rows that lie by some of the keys already stay where they are.
+        Rows that are already partitioned by some of the keys stay where they are.
         """
         if aligned := pairs_in_place(rows, pairs):
             return rows, aligned
@@ -117,7 +117,7 @@ class Joiner:
 
 
 def pairs_in_place(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Expr, Expr]]:
-    """The pairs by whose left keys the rows lie already, in this order; empty if they do not."""
+    """Join keys by which the left input is already partitioned, in that order; empty if there are none."""
     if rows.source != "shuffle":
         return []
     aligned = []
@@ -127,7 +127,7 @@ def pairs_in_place(rows: Rows, pairs: list[tuple[Expr, Expr]]) -> list[tuple[Exp
 
 
 def join_order(sources: dict[str, Rows], conditions: list[Expr]) -> list[str]:
-    """The largest relation first, then always the one with which the fewest rows come out; one without a key last."""
+    """Greedy join order: the largest relation first, then the one that yields the fewest rows; cross joins last."""
     left = dict(sources)
     order = [max(left, key=lambda alias: left[alias].count)]
     rows = left.pop(order[0])
@@ -135,7 +135,7 @@ def join_order(sources: dict[str, Rows], conditions: list[Expr]) -> list[str]:
     def outcome(alias: str) -> tuple[bool, float, float]:
         on = [c for c in conditions if alias in tables_of(c) and all(t in (*order, alias) for t in tables_of(c))]
         pairs = equal_pairs(on, set(order), {alias})
-        # Of relations that leave the number as it is, the smallest.
+        # Ties in the row count go to the smallest relation.
         return not pairs, round(join_count(rows, left[alias], "INNER", pairs, on)), left[alias].count
 
     while left:

@@ -1,7 +1,7 @@
-"""Which part a row belongs to when rows are shuffled by key.
+"""Hash partitioning: which part a row belongs to when rows are shuffled by key.
 
 The function depends on values alone, not on their types, the machine, or a version of a library: 1, 1.0 and 1.00 go to
-the same part, and so does a date and the midnight with which it begins. All NULLs go to one part.
+the same part, and so do a date and the midnight at which it starts. All NULLs go to one part.
 """
 
 from __future__ import annotations

@@ -89,7 +89,7 @@ def _typed_stages(drafts: list[Draft], catalogue: Catalogue) -> list[Stage]:
 
 
 def _equal_keys_meet(stages: list[Stage]) -> bool:
-    """Whether the inputs of each stage are shuffled by keys of one kind: a number and a text can be equal, yet part.
+    """Whether each stage's inputs are shuffled by keys of one kind: an equal number and text hash differently.
 
     The types were guessed from the text of the query; here they are known.
     """
@@ -147,7 +147,7 @@ def run_whole(query: Query | str, tables: Mapping[str, pa.Table], *, now_ns: int
 
 
 def _at(query: exp.Query, now_ns: int) -> exp.Query:
-    """The query with the instant of its run."""
+    """The query with the current time filled in."""
     made = replaced(query, {INSTANT: call("MAKE_TIMESTAMP", exp.Literal.number(now_ns // 1000))})
     assert isinstance(made, exp.Query)
     return made

@@ -26,10 +26,10 @@ if TYPE_CHECKING:
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """How rows lie on the instances of a stage.
+    """How rows are distributed over the instances of a stage.
 
-    `keys`: rows that are equal in all of these places lie on the same instance. Each key is a set of places with
-    equal values. Without keys nothing is known.
+    `keys`: rows that are equal in all of these places are on the same instance. Each key is a set of places with equal
+    values. Without keys nothing is known.
     """
 
     single: bool = False

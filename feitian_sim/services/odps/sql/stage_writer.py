@@ -40,7 +40,7 @@ class Draft:
 
 @dataclass(frozen=True, slots=True)
 class Form:
-    """What follows the conditions of a SELECT.
+    """The clauses of a SELECT that follow WHERE.
 
     `group` are the keys, or one GROUPING SETS; without keys all rows are one group, with None there is no grouping.
     """
@@ -113,7 +113,7 @@ class StageWriter:
         form: Form = PLAIN,
         count: float | None = None,
     ) -> Rows:
-        """End the stage here. The rows go on by keys, to all instances of the next stage, or to its only one.
+        """End the stage here. The rows are shuffled by keys, broadcast, or gathered on one instance.
 
         Args:
             rows: what the stage computes.
@@ -161,7 +161,7 @@ class StageWriter:
         return self.drafts[-1]
 
     def _passed_on(self, rows: Rows, by: Sequence[Expr], exchange: Exchange, *, single: bool) -> Rows | None:
-        """The output of another stage, which goes on as it is without a stage between, if that is possible."""
+        """Pass another stage's output through unchanged, without a stage in between; None if that is impossible."""
         item = rows.inputs[0] if rows.is_plain and isinstance(rows.relation, exp.Table) else None
         if not isinstance(item, StageInput):
             return None

@@ -1,4 +1,4 @@
-"""Statements of a script: parsed, and checked against the tables that are there."""
+"""Statements of a script: parsed, and checked against the existing tables."""
 
 from __future__ import annotations
 
@@ -92,7 +92,7 @@ class DropPartitions:
 
 @dataclass(frozen=True, slots=True)
 class SetLifecycle:
-    """ALTER TABLE … SET LIFECYCLE: a table or partition that is not changed for so many days is dropped."""
+    """ALTER TABLE … SET LIFECYCLE: a table or partition that is unchanged for `days` days is dropped."""
 
     table: str
     days: int
@@ -119,7 +119,7 @@ class Describe:
 
 @dataclass(frozen=True, slots=True)
 class SetFlag:
-    """SET name=value: a flag of the session. None changes an answer."""
+    """SET name=value: a flag of the session. No flag affects an answer."""
 
     name: str
     value: str
@@ -139,13 +139,13 @@ Statement = (
 
 
 def tokens_of(text: str) -> list[Token]:
-    """The tokens of a script. Raises SqlError for a text, name or comment that has no end."""
+    """The tokens of a script. Raises SqlError for an unterminated string, name or comment."""
     try:
         return MaxCompute().tokenize(text)
     except TokenError as error:
         if found := re.search(r"Missing (.+) from \d+:(\d+)", str(error.__cause__)):
             message = f"what begins here has no end: {found[1]} is missing"
-            # The tokenizer counts from the beginning of the text, not of the line.
+            # The tokenizer counts from the start of the text, not of the line.
             before = text[: int(found[2])]
             raise SqlError(message, before.count("\n") + 1, len(before) - before.rfind("\n"), PARSE) from None
         raise SqlError(str(error), 1, 1, PARSE) from None
@@ -155,7 +155,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
     """The statements of a script, separated by `;`. A table that one of them creates is known to those after it.
 
     Raises:
-        SqlError: the text does not parse, or names what is not there.
+        SqlError: the text does not parse, or names something that does not exist.
     """
     parts: list[list[Token]] = [[]]
     for token in tokens_of(text):
@@ -173,7 +173,7 @@ def parse(text: str, catalogue: Catalogue) -> list[Statement]:
 
 
 class ScriptCatalogue:
-    """The catalogue as it is after the statements before."""
+    """The catalogue with the changes of the preceding statements."""
 
     def __init__(self, catalogue: Catalogue) -> None:
         self._before = catalogue
@@ -181,7 +181,7 @@ class ScriptCatalogue:
         self._partitions: dict[str, tuple[PartitionSpec, ...]] = {}
 
     def after(self, statement: Statement) -> None:
-        """Take in what the statement changes."""
+        """Apply the changes of the statement."""
         if isinstance(statement, CreateTable) and self.schema(statement.schema.name) is None:
             self._changed[statement.schema.name] = statement.schema
         elif isinstance(statement, DropTable):
@@ -500,7 +500,7 @@ class _Reader:
 
 
 def _placed(error: SqlError, tree: exp.Expr) -> SqlError:
-    """What the engine refuses, with the place of the first name in the text that its message tells."""
+    """An engine error, positioned at the first name in the text that its message mentions."""
     message = error.message.partition("Error: ")[2] or error.message
     if unknown := re.search(r"Function with name (\w+) does not exist", message):
         message = f"no function {unknown[1]}"

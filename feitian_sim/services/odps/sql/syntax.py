@@ -128,7 +128,7 @@ _QUERIES = (exp.Select, exp.Subquery, *_SET_OPERATIONS)
 _RELATIONS = (exp.From, exp.Join, exp.Subquery, exp.MultitableInserts)
 _GROUPINGS = (exp.Group, exp.GroupingSets, exp.Rollup, exp.Cube)
 _COMPARISONS = (exp.EQ, exp.NEQ, exp.LT, exp.LTE, exp.GT, exp.GTE)
-#: The possible parents of nodes that are not values. sqlglot accepts most of these wherever a value can stand.
+#: The possible parents of nodes that are not values. sqlglot accepts most of these wherever a value is allowed.
 _PARENTS: dict[type[Expr], tuple[type[Expr], ...]] = {
     **dict.fromkeys((exp.Create, exp.Drop, exp.MultitableInserts), ()),
     exp.Insert: (exp.MultitableInserts,),

@@ -1,4 +1,4 @@
-"""Configuration of the loads of OSS: requests for objects, in a mix or as a trace has them."""
+"""Configuration of the loads of OSS: requests for objects, from a mix or a trace."""
 
 from __future__ import annotations
 

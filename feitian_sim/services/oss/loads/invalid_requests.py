@@ -1,4 +1,4 @@
-"""Wrong requests to OSS.
+"""Invalid requests to OSS.
 
 The fixture is a bucket with an upload of two small parts and two objects. Versioning is enabled after the first object is
 written, and then that object is deleted: so it has a version from before, and a delete marker.
@@ -76,7 +76,7 @@ class OssTenant(Tenant):
         return str((versioning, versions, [(one.number, one.etag) for one in parts], got.content))
 
     def remove(self) -> Steps:
-        """Delete all buckets, so that their space must come back."""
+        """Delete all buckets, so that their space must be reclaimed."""
         for bucket in self._buckets:
             yield from delete_all(self.sim, self._client, bucket, has_versions=True)
 

@@ -1,7 +1,7 @@
-"""History load of OSS clients: they work on the same few objects, and all that they do is recorded.
+"""History load of OSS clients: they work on the same few objects, and all their operations are recorded.
 
-The content of each write is its own, so what a read returns says which write it was, and whether it is whole. An
-operation that timed out may have taken effect, or may do so later.
+Each write has unique content, so a read shows which write it observed, and whether that is complete. An operation that
+timed out may have taken effect, or may do so later.
 """
 
 from __future__ import annotations
@@ -29,13 +29,13 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.history_recorder import HistoryOfSteps, HistoryRecorder, PlannedOperation
 from feitian_sim.workloads.readiness import awaiting
 
-#: Pause before the bucket is asked for again.
+#: Pause before a request about the bucket is retried.
 _AGAIN_NS = 100 * MILLISECOND
 #: An abort follows the request to complete within this time: about as long as a completion takes on SSDs.
 _CONTEST_NS = 5 * MILLISECOND
 #: Operations that change nothing.
 _READS = ("get", "part", "head", "list")
-#: An object of each bucket that only copies are made of, and what it says.
+#: An object in each bucket that is only used as a copy source, and its value.
 _ORIGIN, _COPIED = "origin", "copied"
 
 
@@ -59,7 +59,7 @@ class ObjectHistory(HistoryOfSteps):
         self._delays = context.stream(self.name, "aborts", "delay")
         #: What was written, by its entity tag.
         self._values: dict[str, str] = {}
-        #: Whether all is deleted that is to be deleted.
+        #: Whether the final deletion, if any, is complete.
         self._is_done = False
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
 
@@ -69,7 +69,7 @@ class ObjectHistory(HistoryOfSteps):
         self._sim.call_at(self.config.start, self._cell.when_ready, start)
 
     def _begin(self) -> Steps:
-        """Create the bucket, let the clients begin, and perhaps delete all in the end."""
+        """Create the bucket, start the clients, and optionally delete everything at the end."""
         yield from self._prepared(self._create())
         self._recorder.start()
         if self.config.delete_all:
@@ -160,7 +160,7 @@ class ObjectHistory(HistoryOfSteps):
         return content
 
     def _give_up(self, client: ObjectClient, key: str) -> Steps:
-        """Begin an upload, and abort it."""
+        """Start an upload, and abort it."""
         upload = yield from client.initiate_upload(self.name, key)
         try:
             yield from client.upload_part(self.name, key, upload, 1, content_of("aborted", self.config.part_size))
@@ -190,7 +190,7 @@ class ObjectHistory(HistoryOfSteps):
             yield from client.abort_upload(self.name, key, upload)
 
     def _told(self, content: Content, begin: int = 0, end: int | None = None) -> str:
-        """The write of which these bytes are, from ``begin`` to ``end`` or all; if they are not whole, their parts."""
+        """The write that these bytes (``begin`` to ``end``, or all) come from; their runs if they are incomplete."""
         ends = (self.config.object_size, 2 * self.config.part_size) if end is None else (end,)
         if len(content) == 1 and content[0].begin_bytes == begin and begin + content[0].size_bytes in ends:
             return content[0].source
@@ -198,7 +198,7 @@ class ObjectHistory(HistoryOfSteps):
 
 
 def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versions: bool) -> Steps:
-    """Delete all objects, then the bucket. What a lost answer hides is found by the next look."""
+    """Delete all objects, then the bucket. After an error, list again and retry."""
     while True:
         try:
             if has_versions:

@@ -1,12 +1,12 @@
-"""Requests for objects: drawn from a mix, or as a log has them. Pure.
+"""Requests for objects: drawn from a mix, or taken from a log. Pure.
 
-A source says which objects must be there before, and gives the requests. There are three: the mix of a scenario, a
+A source lists the objects that must exist initially, and produces the requests. There are three: the mix of a scenario, a
 workload of COSBench, and a log of HTTP requests, whose rows are drawn or replayed.
 
 Of a COSBench workload the first ``prepare`` and the operations are kept, with their ranges of containers and objects. Of
-a log each row becomes a request that gives the same answer. GET with status 200 reads the object, 206 as many bytes of it
-as were sent, 304 asks for it only if it has changed, 404 asks for one that is not there. PUT writes as many bytes, DELETE
-deletes. The object is the path without the slash in front. Rows with other answers and methods are dropped.
+a log each row becomes a request that gets the same answer. GET with status 200 reads the object, 206 as many bytes of it
+as were sent, 304 is a conditional read, 404 reads a missing object. PUT writes as many bytes, DELETE deletes. The object
+is the path without the leading slash. Rows with other statuses and methods are dropped.
 """
 
 from __future__ import annotations
@@ -82,7 +82,7 @@ class Choice:
 
 
 class Mix:
-    """Mix of requests. ``prepared``: buckets and objects that are there before."""
+    """Mix of requests. ``prepared``: the buckets and objects that exist initially."""
 
     def __init__(
         self,
@@ -121,7 +121,7 @@ def _name(number: int) -> str:
 
 
 def mix_of(config: ObjectsLoad) -> Mix:
-    """The mix that a scenario says."""
+    """The mix that a scenario specifies."""
     buckets, read = range(config.buckets), range(config.objects)
     count = config.objects if config.new_objects is None else config.new_objects
     changed = range(config.objects, config.objects + count) if count else read
@@ -136,7 +136,7 @@ def mix_of(config: ObjectsLoad) -> Mix:
 # COSBench
 
 _COMMENT = re.compile(r"<!--.*?-->", re.DOTALL)
-#: Not by a parser of XML: the published samples have ``<`` in attributes, which is none.
+#: No XML parser is used: the published samples have ``<`` in attributes, which is invalid XML.
 _PREPARE = re.compile(r'<work\b[^>]*?type="prepare"[^>]*?config="([^"]*)"')
 _OPERATION = re.compile(r'<operation type="(\w+)" ratio="(\d+)" config="([^"]*)"')
 _RANGE = re.compile(r"\b(containers|objects)=(?:[ur]\((\d+),(\d+)\)|c\((\d+)\))")
@@ -190,11 +190,11 @@ def _size(config: str) -> Any:
 
 # Logs of HTTP requests
 
-#: What a request with this status does: it reads an object, a part of it, or asks whether it has changed.
+#: The operation for each status: a full read, a range read, or a conditional read.
 _READS = {200: "get", 206: "get-part", 304: "get-changed"}
 _WRITES = (200, 201, 204)
 _MISSING = 404
-#: In front of the names of objects that were not there.
+#: Prefix of the names of objects that did not exist.
 _NOT_THERE = "not-there/"
 
 

@@ -1,7 +1,7 @@
-"""Loads of OSS: client processes that write, read, list and delete objects, in a mix or as a log of requests has them.
+"""Loads of OSS: client processes that write, read, list and delete objects, from a mix or a request log.
 
-What each operation has written or got is published for checkers, as that of a history load. The value of an object is the
-entity tag of its content; the client computes it from the bytes that it got. An object that is not there has none.
+What each operation wrote or read is emitted for checkers, as with a history load. The value of an object is the entity
+tag of its content; the client computes it from the bytes that it received. A missing object has none.
 """
 
 from __future__ import annotations
@@ -41,9 +41,9 @@ _LISTED = 100
 _PREPARED_AT_ONCE = 8
 #: Pause after an operation of the preparation that has failed.
 _AGAIN_NS = 100_000_000
-#: Errors after which another try may succeed.
+#: Retryable errors.
 _PASSING = (*UNCERTAIN, OPERATION_ABORTED, SERVICE_UNAVAILABLE)
-#: Operations whose outcome a checker can judge.
+#: Operations whose outcome a checker can evaluate.
 _JUDGED = ("put", "delete", "get")
 
 
@@ -140,9 +140,9 @@ class ObjectProcesses:
         return self._clients[number % len(self._clients)]
 
     def operation(self, client: ObjectClient, request: ObjectRequest) -> Generator[Any, Any, str]:
-        """Carry out a request; returns the code of its error, empty if it has succeeded.
+        """Execute a request; returns the code of its error, empty if it has succeeded.
 
-        An object that is not there is an answer like any other.
+        A missing object is a regular answer.
         """
         return self._execute(client, f"{self._name}-{request.bucket}", request)
 
@@ -159,7 +159,7 @@ class ObjectProcesses:
 
     def _execute(self, client: ObjectClient, bucket: str, request: ObjectRequest) -> Generator[Any, Any, str]:
         number, self._begun = self._begun, self._begun + 1
-        # Several operations of a client may be under way, so each has a name of its own.
+        # Several operations of a client may be in flight, so each has a name of its own.
         name = f"{self._name}-{number}"
         key, op = request.key, request.op
         content = client.new_content(request.size_bytes) if op == "put" else ()
@@ -181,7 +181,7 @@ class ObjectProcesses:
 
 
 def _carried_out(client: ObjectClient, bucket: str, request: ObjectRequest, content: Any) -> Generator[Any, Any, str]:
-    """Carry out a request; returns the value of what was read."""
+    """Execute a request; returns the value of what was read."""
     key = request.key
     match request.op:
         case "get":
@@ -230,7 +230,7 @@ class ObjectClients:
         return self._pace.check()
 
     def _begin(self, worker: int, ended: Ended) -> None:
-        # A client of a closed load has its own draws, since it begins when its last operation ends.
+        # A client of a closed load has its own draws, since its next operation starts when the last one ends.
         entity = "arrivals" if self.config.arrival is not None else f"client-{worker}"
         request = self._source.draw(self._context.stream(self.name, entity, "operation"))
         self._sim.process(_told(self._processes.operation(self._processes.client(worker), request), ended))
@@ -293,5 +293,5 @@ class ObjectTrace:
 
 
 def _told(operation: Generator[Any, Any, str], ended: Ended) -> Steps:
-    """Carry out an operation, and say whether it has succeeded."""
+    """Execute an operation, and report whether it has succeeded."""
     ended(not (yield from operation))

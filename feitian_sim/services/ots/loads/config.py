@@ -25,7 +25,7 @@ from feitian_sim.workloads.paced_config import PacedLoad, weight
 Distribution = Literal["uniform", "zipfian", "latest", "sequential"]
 CoreWorkload = Literal["a", "b", "c", "d", "e", "f"]
 _SOURCE = "Source: YCSB's CoreWorkload."
-#: Default of recordcount for a table that begins empty.
+#: Default of recordcount for a table that starts empty.
 _RECORDS = 1000
 
 
@@ -128,7 +128,7 @@ CORE: Mapping[str, Mapping[str, Any]] = MappingProxyType(
 
 
 class YcsbLoad(PacedLoad, YcsbKeys):
-    """Operations of YCSB on a table of OTS. They begin when the table is served and has its records."""
+    """Operations of YCSB on a table of OTS. They start when the table is served and has its records."""
 
     kind: Literal["ycsb"]
     table: str = Field(default="usertable", description="The table; default usertable. Source: YCSB's default.")

@@ -18,7 +18,7 @@ class TableOperation(Fact):
 
 @fact("ots.load_begun")
 class YcsbBegun(Fact):
-    """A load of YCSB begins: its table is served and has so many records, of which the load has written some first."""
+    """A load of YCSB starts: its table is served and has ``records`` records, ``written`` of them by the load."""
 
     load: str
     table: str

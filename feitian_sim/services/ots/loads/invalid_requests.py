@@ -1,4 +1,4 @@
-"""Wrong requests to OTS. The fixture is a table with one row."""
+"""Invalid requests to OTS. The fixture is a table with one row."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ _ITEMS = 10_000_000_000
 #: The sum of 1 / n^0.99 over all items.
 _SUM = 26.46902820178302
 _ALPHA = 1 / (1 - _EXPONENT)
-#: More than the relative error of a power.
+#: Upper bound on the relative error of a floating-point power.
 _ERROR = 1e-12
 #: Ranges of a sequential load for each client process.
 _RANGES = 10
@@ -36,7 +36,7 @@ def zipf_rank(uniform: float) -> int:
     if scaled < _TWO:
         return 1
     base = _ETA * uniform - _ETA + 1
-    # The last bits of Python's own power differ between machines, and hardly ever decide about the rank.
+    # The last bits of Python's built-in power differ between machines, but rarely affect the rank.
     rank = _ITEMS * base**_ALPHA
     least, most = int(rank * (1 - _ERROR)), int(rank * (1 + _ERROR))
     return least if least == most else int(_ITEMS * steady.power(base, _ALPHA))
@@ -52,7 +52,7 @@ class RecordChooser:
     def __init__(self, distribution: Distribution, records: int, expected: int) -> None:
         self._distribution = distribution
         self._records = records
-        # Of a load with insertions, twice as many records as it will insert can be chosen as soon as they are there.
+        # With insertions, the range includes twice the expected number of new records, each eligible once inserted.
         self._span = records + 2 * expected
         self._latest = Chooser(ZipfPopularity(kind="zipf", exponent=_EXPONENT))
 
@@ -69,8 +69,9 @@ class RecordChooser:
 
 
 class Ranges:
-    """Gives out records in the order of their keys: each client process goes through a range of them, then through the
-    next one that nobody has had. There are ten ranges for each process. After the last one comes the first.
+    """Hands out records in key order: each client process works through a range, then takes the next unused one.
+
+    There are ten ranges per process. They wrap around after the last one.
 
     Source: the sequential benchmarks of Bigtable (Chang and others, OSDI 2006, sec. 7).
     """
@@ -79,11 +80,11 @@ class Ranges:
         self._records = records
         self._count = min(records, _RANGES * processes)
         self._given = 0
-        # By process: the place of its next record, and where its range ends.
+        # By process: the position of its next record, and the end of its range.
         self._at = [(0, 0)] * processes
 
     def take(self, process: int) -> int:
-        """The place of the next record of a process."""
+        """The position of a process's next record."""
         place, end = self._at[process]
         if place >= end:
             number = self._given % self._count
@@ -93,6 +94,6 @@ class Ranges:
         return place
 
     def skip(self, process: int, count: int) -> None:
-        """Leave so many records of a process out: a scan has used them."""
+        """Skip ``count`` records of a process, which a scan has covered."""
         place, end = self._at[process]
         self._at[process] = place + count, end

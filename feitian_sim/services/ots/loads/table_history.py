@@ -1,7 +1,7 @@
-"""History load of OTS clients: they work on the same few rows, and all that they do is recorded.
+"""History load for OTS: clients work on the same few rows, and every operation is recorded.
 
-A row has a value, which no other write has, and a large cell with the same tag. So a row that is put together from two
-writes shows. An operation that timed out may have taken effect, or may do so later.
+A row has a value that is unique to its write, and a large cell with the same tag, so a torn write is detectable. An
+operation that timed out may have taken effect, or may do so later.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ from feitian_sim.workloads.readiness import awaiting
 _USER = "history"
 #: Operations that change nothing.
 _READS = ("get", "scan")
-#: What a failed condition says of the row.
+#: The recorded result of a failed condition, by operation.
 _REFUSED = {"insert": "!exists", "swap": "!bad-version"}
 
 
@@ -54,7 +54,7 @@ class TableHistory(HistoryOfSteps):
         self._cell.when_ready(start)
 
     def _begin(self) -> Steps:
-        """Create the table, then let the clients begin."""
+        """Create the table, then start the clients."""
         create = partial(self._clients[0].create_table, self._table, {"group": "string", "row": "string"})
         yield from self._prepared(insist(create))
         self._recorder.start()
@@ -128,7 +128,7 @@ class TableHistory(HistoryOfSteps):
 
 
 def _value(row: Row | None) -> str:
-    """What a row says; empty if there is none."""
+    """The value of a row; empty if there is no row."""
     if row is None:
         return ""
     value, filling = row["value"], row["filling"]

@@ -1,7 +1,7 @@
-"""Load of YCSB on a table of OTS: open or closed, a few callbacks for each operation.
+"""YCSB load on an OTS table: open or closed loop, with a few callbacks per operation.
 
-What each operation has written or got is published for checkers, as that of a history load: a row as ``field:tag`` of its
-cells, joined by spaces. A cell that an operation writes has a tag of its own.
+The data that each operation wrote or read is emitted for checkers, as in a history load: a row as ``field:tag`` of its
+cells, joined by spaces. Every cell written has a unique tag.
 """
 
 from __future__ import annotations
@@ -93,7 +93,7 @@ class YcsbClients:
             raise ScenarioError(f"load {self.name}, with {file}: {error}") from None
 
     def _count_records(self) -> tuple[int, bool]:
-        """How many records there are before the first operation, and whether the table has them at the beginning."""
+        """The number of records before the first operation, and whether the table has them initially."""
         tables = self._cell.config.tables
         for _, message in misfits(self.config, self._properties, tables):
             raise ScenarioError(f"load {self.name}: {message}")
@@ -110,7 +110,7 @@ class YcsbClients:
         return self._pace.check()
 
     def _run(self) -> Steps:
-        """Write the records if the table has none, then begin."""
+        """Write the records if the table has none, then start the load."""
         if not self._has_records:
             firsts = iter(range(0, self._records, self._batch_rows))
             yield self._sim.all_of([self._sim.process(self._fill(client, firsts)) for client in self._clients])
@@ -126,7 +126,7 @@ class YcsbClients:
             of = self._properties
             writes = [RowWrite("put", (name,), first_row(name, of.fieldcount, of.fieldlength)) for name in names]
             while writes:
-                # What is not answered is written again, with the same values.
+                # Writes that time out are retried with the same values.
                 try:
                     errors = yield from client.write_batch(self.config.table, writes)
                 except OtsError as error:
@@ -139,7 +139,7 @@ class YcsbClients:
     # Operations
 
     def _begin(self, worker: int, ended: Ended) -> None:
-        """Draw an operation. A client of a closed load has its own draws, since it begins when its last one ends."""
+        """Draw an operation. Each closed-loop client has its own stream, since it starts when its last operation ends."""
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
         if draws is None:
@@ -224,7 +224,7 @@ class YcsbClients:
     # For checkers
 
     def _invoked(self, worker: int, op: str, name: str, asked: Row | tuple[str | int, ...], done: Done) -> Done:
-        """Publish the begin of a request. The callback that is returned gets its result and publishes the end."""
+        """Emit the invocation of a request. The returned callback takes its result and emits the completion."""
         client, number = f"{self.name}-{worker}", self._requests
         self._requests += 1
         argument = _as_text(asked) if isinstance(asked, Mapping) else " ".join(map(str, asked))
@@ -249,7 +249,7 @@ def _error(result: Any) -> str:
 
 
 def _result_text(op: str, result: Any) -> str:
-    """What a request has got: rows of a scan with their keys, joined by commas."""
+    """The result of a request as text; for a scan, its rows with their keys, joined by commas."""
     if op == "get":
         return "none" if result[0] is None else _as_text(result[0])
     if op == "scan":

@@ -24,8 +24,7 @@ Blocks = dict[tuple[str, int], Block]
 
 @record
 class Missing:
-    """Missing blocks: a request needs them and they are not in memory, ``count`` of them from ``first`` on; 0:
-    the index."""
+    """Blocks that a request needs and that are not in memory: ``count`` blocks from ``first``; count 0: the index."""
 
     file: FileMeta
     first: int = 0
@@ -33,7 +32,7 @@ class Missing:
 
 
 class _Fetch:
-    """Fetch of one request: ``left`` reads are under way for it."""
+    """Fetch for one request, with ``left`` reads in flight."""
 
     __slots__ = ("_done", "_held", "_is_read", "_left")
 
@@ -63,15 +62,15 @@ class BlockReader:
         self._folder = context.folder
         self._initial = initial
         self._cache_bytes = cache_bytes
-        # What the worker computes for a block that it has read.
+        # CPU time of the worker per block read.
         self._block_ns = block_ns
         self._cached: OrderedDict[tuple[str, int], tuple[Block, int]] = OrderedDict()
         self._used_bytes = 0
-        #: Indexes in memory, by the names of their files; :meth:`index` also finds those that follow from a rule.
+        #: Indexes in memory, by file name; :meth:`index` also finds the computed indexes of initial files.
         self.indexes: dict[str, FileIndex] = {}
-        # What is being read, by file, first block and count, each with the requests that wait for it.
+        # Reads in flight, by file, first block and count, each with the requests that wait for it.
         self._loading: dict[tuple[str, int, int], list[_Fetch]] = {}
-        #: Blocks that requests have needed and that were in the cache, and that were not. Each counts once in a request.
+        #: Block cache hits and misses. Each block counts once per request.
         self.hits = self.misses = 0
 
     # In memory
@@ -88,11 +87,11 @@ class BlockReader:
         self.indexes[name] = index
 
     def forget(self, name: str) -> None:
-        """Forget a file that is not needed any more; its blocks leave the cache as all that are not used."""
+        """Forget a file that is no longer needed; its blocks age out of the LRU cache."""
         self.indexes.pop(name, None)
 
     def block(self, file: FileMeta, number: int, held: Blocks) -> Block | None:
-        """A block, if it is in the cache or among those that the request has already, to which it is added."""
+        """A block from ``held`` or from the cache, or None. A cached block is added to ``held``."""
         place = (file.name, number)
         block = held.get(place)
         if block is not None:
@@ -106,8 +105,9 @@ class BlockReader:
         return cached[0]
 
     def places(self, files: Iterable[FileMeta]) -> list[tuple[bytes, int]]:
-        """Keys in order, each with the bytes of the block that begins there, or of the whole file where the index is not
-        in memory."""
+        """Sorted keys, each with the size of the block that starts there, or of the whole file if its index is not
+        loaded.
+        """
         places = []
         for file in files:
             index = self.index(file)
@@ -165,7 +165,7 @@ class BlockReader:
         return index
 
     def read(self, file: FileMeta, first: int, count: int, pangu: PanguClient) -> Generator[Any, Any, Sequence[Block]]:
-        """Read blocks that lie side by side, past the cache; the index must be in memory."""
+        """Read consecutive blocks, bypassing the cache; the index must be in memory."""
         index, path = self.index(file), self._folder + file.name
         assert index is not None, f"the index of {path} is in memory"
         begin_bytes, end_bytes = index.place(first), index.place(first + count)

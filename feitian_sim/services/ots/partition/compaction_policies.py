@@ -32,7 +32,7 @@ class Compaction:
 
 
 class CompactionPolicy(StrictModel):
-    """Compaction policy: says which files are merged next."""
+    """Compaction policy: chooses which files are merged next."""
 
     @abstractmethod
     def choose(self, files: Files) -> Compaction | None:
@@ -40,11 +40,11 @@ class CompactionPolicy(StrictModel):
 
     @abstractmethod
     def level_of(self, size_bytes: int) -> int:
-        """The level in which so many bytes lie that have been there for long."""
+        """The level in which long-lived data of this size belongs."""
 
 
 class LevelledCompaction(CompactionPolicy):
-    """Levelled compaction: each level below the newest has one run. It gives a file to the next one when it is too large.
+    """Levelled compaction: each level below level 0 has one run, and pushes a file down when it is too large.
 
     Source: RocksDB's levelled compaction (github.com/facebook/rocksdb/wiki, "Leveled Compaction").
     """
@@ -69,7 +69,7 @@ class LevelledCompaction(CompactionPolicy):
     )
 
     def choose(self, files: Files) -> Compaction | None:
-        """Level 0 first, then the level that is fullest beside its size."""
+        """Level 0 first, then the level that is fullest relative to its target size."""
         newest = [file for file in files if not file.level]
         if len(newest) >= self.level0_files:
             return _into_next(newest, files)
@@ -87,8 +87,10 @@ class LevelledCompaction(CompactionPolicy):
         return _only_own(files) or self._deletions(files)
 
     def _deletions(self, files: Files) -> Compaction | None:
-        """Bring deletions down once they are half of a file, as CompactOnDeletionCollector of RocksDB does. Where nothing
-        is older, they go."""
+        """Push deletions down once they are half of a file, as CompactOnDeletionCollector of RocksDB does.
+
+        They are dropped where no older data exists.
+        """
         for file in files:
             if 2 * file.deletions < file.rows:
                 continue
@@ -165,7 +167,7 @@ def _into_next(chosen: Files, files: Files) -> Compaction:
 
 
 def _cheapest(held: Files, below: Files) -> FileMeta:
-    """The file with the least to rewrite in the next level for each of its bytes (kMinOverlappingRatio of RocksDB)."""
+    """The file with the smallest overlap with the next level per byte (kMinOverlappingRatio of RocksDB)."""
     below = sorted(below, key=lambda file: file.low)
     lows, highs = [file.low for file in below], [file.high for file in below]
     until = list(accumulate([file.size_bytes for file in below], initial=0))

@@ -1,9 +1,9 @@
 """Compactions: memtables become sorted files (minor), sorted files are merged (major).
 
-A *minor* compaction begins when the memtable is large. The log is cut, the memtable is frozen and written, and when the
-new file is committed, the log before the cut is deleted. *Major* compactions run one after the other, in the class
-``background``. The merge goes through the keys in pieces of about one file, so that it needs little memory. Writes wait
-while too much is not compacted.
+A *minor* compaction starts when the memtable is large. The log is rolled, the memtable is frozen and written, and when
+the new file is committed, the log before the roll is deleted. *Major* compactions run one at a time, in the class
+``background``. The merge goes through the keys in pieces of about one file, so that it needs little memory. Writes stall
+while the compaction backlog is too large.
 """
 
 from __future__ import annotations
@@ -31,9 +31,9 @@ from feitian_sim.services.ots.storage_config import StorageConfig
 from feitian_sim.services.ots.storage_facts import Compaction as Compacted
 from feitian_sim.services.ots.storage_facts import Flush
 
-#: After a major compaction that has failed.
+#: Delay before a failed major compaction is retried.
 _AGAIN_NS = 10 * SECOND
-#: Files with fewer bytes are not compacted for the sake of their space.
+#: Files with fewer bytes are not compacted just to reclaim space.
 _LITTLE_BYTES = 1 << 20
 
 
@@ -60,7 +60,7 @@ class Compactions:
         self._blocks = blocks
         self._done = done
         self._done_files = tuple(done_files)
-        # Outcomes before the last cut of the log, and until when they are needed.
+        # Outcomes from before the last log roll, and their expiry time.
         self._outcomes: tuple[int, Outcomes] = (0, {})
         self._runs = max([file.run for file in tree.files], default=0)
         self._named = 0
@@ -70,14 +70,14 @@ class Compactions:
 
     @property
     def is_behind(self) -> bool:
-        """Whether so much is not compacted that writes must wait for the compaction that runs."""
+        """Whether the backlog is so large that writes must wait for the running compaction."""
         tree, config = self._tree, self._config
         return tree.memtables_written_bytes >= config.stall_memtables * config.memtable or (
             self._is_merging and tree.newest_runs >= config.stall_files
         )
 
     def written(self) -> None:
-        """Something was written: begin a minor compaction if it is due."""
+        """After a write: start a minor compaction if one is due."""
         is_due = self._tree.memtable.written_bytes >= self._config.memtable or self._hides_most
         if is_due and not self._is_flushing:
             self._is_flushing = True
@@ -85,13 +85,15 @@ class Compactions:
 
     @property
     def _hides_most(self) -> bool:
-        """Whether the deletions in the memtable may hide half of what is in the files. Their space would not come back in
-        a partition that is not written to any more, as after the deletion of a table."""
+        """Whether the deletions in the memtable may hide half of the rows in the files.
+
+        Their space would never be reclaimed in a partition that gets no more writes, as after a table is deleted.
+        """
         tree = self._tree
         return tree.files_bytes > _LITTLE_BYTES and 2 * tree.memtable.deletions >= tree.files_rows
 
     def files_changed(self) -> None:
-        """The partition has other files: begin a major compaction if one is due."""
+        """After the set of files has changed: start a major compaction if one is due."""
         if not self._is_merging:
             chosen = self._policy.choose(self._tree.files)
             if chosen is not None:
@@ -153,7 +155,7 @@ class Compactions:
             else:
                 yield from self._write_merged(chosen, made)
         except PanguError:
-            # Its inputs are still there. What it has written is of no use.
+            # The inputs are intact. Discard the partial output.
             for file in made:
                 yield from self._log.remove(file.name)
             self._context.owner.call_later(_AGAIN_NS, self._merge_again)
@@ -239,7 +241,7 @@ class Compactions:
         )
 
     def _merging(self, size_bytes: int) -> CallEvent:
-        """The time that a core merges so many bytes."""
+        """An event that fires when a core has spent the CPU time to merge ``size_bytes``."""
         merged = CallEvent(self._sim)
         self._context.compute(size_bytes * 8 * SECOND // self._config.merge_rate, merged.arrived, None)
         return merged
@@ -269,7 +271,7 @@ class Compactions:
 
     @property
     def state(self) -> PartitionState:
-        """What a commit says now."""
+        """The state that a commit would record now."""
         return PartitionState(self._tree.files, self._done_files)
 
 

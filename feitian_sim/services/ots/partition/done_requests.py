@@ -1,9 +1,8 @@
-"""Done requests: what a partition has executed, and remembers so that one that is repeated is not executed twice.
+"""Request deduplication: a partition remembers executed requests, so that a retry is not executed twice.
 
-They are remembered as long as a client may repeat them, by request and key: another partition may have executed the rest
-of a request, and partitions are split and merged. They are in the log with what they wrote. When the log is cut, those
-before the cut are written to a file (Lee and others, "Implementing linearizability at large scale and low latency", SOSP
-2015).
+They are remembered as long as a client may retry them, by request and key: another partition may have executed the rest
+of a request, and partitions are split and merged. They are logged with their writes. When the log is rolled, those before
+the roll are written to a file (Lee and others, "Implementing linearizability at large scale and low latency", SOSP 2015).
 """
 
 from __future__ import annotations
@@ -31,13 +30,13 @@ class DoneFile:
 
 
 class DoneRequests:
-    """Done requests of a partition, with their outcomes. ``remember_ns``: for how long after a request was executed."""
+    """Executed requests of a partition, with their outcomes. ``remember_ns``: the deduplication window."""
 
     def __init__(self, remember_ns: int) -> None:
         self._remember_ns = remember_ns
         self._under_way: Outcomes = {}
         self._present: Outcomes = {}
-        # Those before the last cut of the log, each with the time until which it is needed, in the order of that time.
+        # Outcomes from before the last log roll, each with its expiry time, in order of expiry.
         self._earlier: dict[tuple[str, bytes], tuple[str, int]] = {}
 
     def outcome(self, request: str, key: bytes) -> str | None:
@@ -51,7 +50,7 @@ class DoneRequests:
         return found
 
     def begin(self, request: str, key: bytes, error: str) -> None:
-        """A write is on its way to the log."""
+        """Record a write whose log append is in flight."""
         self._under_way[request, key] = error
 
     def end(self, request: str, key: bytes) -> None:
@@ -60,7 +59,7 @@ class DoneRequests:
         self._present[place] = self._under_way.pop(place)
 
     def cut(self, now_ns: int) -> tuple[int, Outcomes]:
-        """Begin anew, as the log does; returns what was executed since the last time, and until when it is needed."""
+        """Start a new period when the log rolls; returns the expiry time and the outcomes of the last period."""
         last = (now_ns + self._remember_ns, self._present)
         self._keep(*last)
         self._present = {}
@@ -70,8 +69,11 @@ class DoneRequests:
         return last
 
     def restore(self, outcomes: Outcomes, until_ns: int | None = None) -> None:
-        """Outcomes that were found when the partition was loaded: in a file that it has itself, and that is needed until
-        a time; or elsewhere, so that they are written at the next cut."""
+        """Restore outcomes that were found when the partition was loaded.
+
+        With ``until_ns`` they come from one of its own files, which expires then; otherwise they are written at the next
+        cut.
+        """
         if until_ns is None:
             self._present.update(outcomes)
         else:

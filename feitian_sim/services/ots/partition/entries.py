@@ -35,7 +35,7 @@ class Entry:
         self.kind = kind
         self._cells: Cells | None = cells
         self._encoded = b""
-        #: Its size in the log or a file, beside its key.
+        #: Its size in the log or a file, excluding its key.
         self.size_bytes = row_bytes(b"", cells) if size_bytes is None else size_bytes
 
     @classmethod
@@ -80,7 +80,7 @@ def entry_of(write: Write) -> Entry:
 
 
 def merged(newer: Entry, older: Entry) -> Entry:
-    """The entry that says the same as these two."""
+    """The entry equivalent to ``newer`` applied on top of ``older``."""
     if newer.kind != CHANGE:
         return newer
     cells = {**older.cells, **newer.cells}

@@ -1,9 +1,8 @@
-"""Initial rows: those that tables have when the simulation begins. They follow from a rule, and lie in files of Pangu's
-dataset.
+"""Initial rows: the rows of tables when the simulation starts. They are computed, and lie in Pangu's dataset.
 
-So they take no memory, and a read of them is a real read of a disk. Their files have the form of sorted files: blocks of
-so many rows one after the other, and an index that can be computed. A compaction writes what it touches as ordinary
-sorted files.
+So they take no memory, and reading them is a real disk read. Their files have the form of sorted files: consecutive
+blocks with a fixed number of rows, and an index that can be computed. A compaction rewrites its inputs as ordinary sorted
+files.
 """
 
 from __future__ import annotations
@@ -92,10 +91,10 @@ class InitialFile:
 
 
 class InitialRows:
-    """Initial rows of all tables, and the files that have them.
+    """Initial rows of all tables, and the files that hold them.
 
-    ``bounds``: the first keys of the partitions at the beginning; the first is empty. ``files``: paths and sizes in bytes
-    of files of the dataset; each is used for one partition. Raises :class:`ScenarioError` if there are too few.
+    ``bounds``: the first keys of the initial partitions; the first is empty. ``files``: paths and sizes in bytes of files
+    of the dataset; each is used for one partition. Raises :class:`ScenarioError` if there are too few.
     """
 
     def __init__(
@@ -130,18 +129,18 @@ class InitialRows:
         return _rows_in_block(self._block_bytes, self._tables[table].row_bytes)
 
     def files(self, low: bytes) -> Sequence[InitialFile]:
-        """The files of the partition that begins at ``low``, if it is one of those at the beginning."""
+        """The files of the partition that starts at ``low``, if it is an initial partition."""
         return sorted(self._files.get(low, ()), key=lambda file: self._tables[file.table].key(file.first))
 
     def meta(self, file: InitialFile, name: str) -> FileMeta:
-        """The sorted file that a file of the dataset is, under its name in the partition's folder."""
+        """Sorted-file metadata for a file of the dataset, under its name in the partition's folder."""
         table, rows = self._tables[file.table], file.end - file.first
         size_bytes = -(-rows // self.rows_per_block(file.table)) * max(self._block_bytes, table.row_bytes)
         low, high = table.key(file.first), table.key(file.end - 1) + b"\0"
         return FileMeta(name, 0, 0, low, high, size_bytes, size_bytes, 0, rows, 0, file.table, file.first)
 
     def index(self, meta: FileMeta) -> InitialIndex:
-        """The index of a file of such rows."""
+        """The index of a file of initial rows."""
         table, per_block = self._tables[meta.table], self.rows_per_block(meta.table)
         return InitialIndex(table, meta.first_row, meta.rows, per_block, max(self._block_bytes, table.row_bytes))
 
@@ -156,7 +155,7 @@ class InitialIndex:
         self._rows = range(first, first + rows)
         self._per_block = per_block
         self._block_bytes = block_bytes
-        # The key that was looked for last, its place, and whether it is there: one lookup asks for it several times.
+        # The last key searched, its position, and whether it exists: one lookup queries it several times.
         self._found = (b"", 0, False)
 
     @property
@@ -179,7 +178,7 @@ class InitialIndex:
         return self._table.key(self._rows[block * self._per_block])
 
     def place(self, block: int) -> int:
-        """Where in the file a block begins; for the number of blocks, where the last one ends."""
+        """The file offset of a block; for ``block == count``, the end of the last block."""
         return block * self._block_bytes
 
     def block(self, number: int) -> InitialBlock:
@@ -212,7 +211,7 @@ class InitialBlock:
         self._index = index
         self._first = first
         self._end = end
-        # Entries that were needed, by key: some are needed often.
+        # Cache of computed entries, by key: some are read often.
         self._found: dict[bytes, Entry] = {}
 
     def get(self, key: bytes) -> Entry | None:

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from feitian_sim.services.ots.partition.entries import DELETION, Entry, merged
 
-#: With more new keys than this share of all, sorting all is cheaper than finding the place of each.
+#: Above this share of new keys, a full sort is cheaper than inserting each key.
 _SORT_ABOVE = 1 / 16
 
 
@@ -20,7 +20,7 @@ class Memtable:
         self._entries: dict[bytes, Entry] = {}
         self._keys: list[bytes] = []
         self._new: list[bytes] = []
-        #: What its rows would take in a file.
+        #: The size that its rows would have in a file.
         self.size_bytes = 0
         #: Bytes of all writes. Real memtables keep each, and so does the log.
         self.written_bytes = 0
@@ -55,7 +55,7 @@ class Memtable:
             yield keys[place], entries[keys[place]]
 
     def key_after(self, low: bytes, count: int) -> bytes:
-        """The key behind the first ``count`` keys from ``low`` on; empty if there are no more."""
+        """The key after the first ``count`` keys from ``low``; empty if there are no more."""
         keys = self._sorted()
         place = bisect_left(keys, low) + count
         return keys[place] if place < len(keys) else b""

@@ -1,6 +1,6 @@
-"""Partial requests, for rows of several partitions: a partition serves the rows that it has, and names the others.
+"""Partial requests, for rows of several partitions: a partition serves its own rows and lists the others.
 
-Clients group rows by partition. Where a partition was split since they looked, a request has rows of both parts.
+Clients group rows by partition. If their partition map predates a split, a request has rows of both halves.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ Answer = Callable[[Answered], object]
 
 
 def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[ReadRows, Answer]:
-    """The request for the rows at the positions ``own``, and the callback that makes the whole answer of its answer."""
+    """The request for the rows at the positions ``own``, and a callback that expands its reply to the full reply."""
 
     def whole(part: Answered) -> None:
         if part.ok:
@@ -29,7 +29,7 @@ def part_of_read(body: ReadRows, own: Sequence[int], answer: Answer) -> tuple[Re
 
 
 def part_of_write(body: WriteRows, own: Sequence[int], answer: Answer) -> tuple[WriteRows, Answer]:
-    """The request for the writes at the positions ``own``, and the callback that makes the whole answer of its answer."""
+    """The request for the writes at the positions ``own``, and a callback that expands its reply to the full reply."""
 
     def whole(part: Answered) -> None:
         if part.ok:

@@ -31,7 +31,7 @@ from feitian_sim.services.ots.storage_config import CostConfig
 from feitian_sim.services.ots.storage_facts import PartitionUse, Stall
 
 Answer = Callable[[Answered], object]
-#: Answers a request now, or says what must be read first.
+#: Answers a request now, or returns the blocks that must be read first.
 Attempt = Callable[[Blocks], Sequence[Missing]]
 
 _NOT_HERE = Answered(False)
@@ -39,7 +39,7 @@ _HEAD_BYTES = 64
 
 
 class TablePartition:
-    """Loaded partition. ``first_column``: a key up to the end of its first column, at which partitions may begin."""
+    """Loaded partition. ``first_column``: truncates a key after its first column, where partitions may start."""
 
     def __init__(
         self,
@@ -69,7 +69,7 @@ class TablePartition:
         compactions.files_changed()
 
     def compute_ns(self, request: Request) -> int:
-        """Processor time of a request on a healthy core before it is served; that of a scan follows from its rows."""
+        """CPU time of a request on a healthy core before it is served; a scan is charged later, by its rows."""
         body, costs = request.body, self._costs
         if isinstance(body, ReadRows):
             return costs.read * len(body.keys)
@@ -112,7 +112,7 @@ class TablePartition:
             self.serve(replace(request, body=part), answer)
 
     def unload(self) -> Steps:
-        """Nothing is to be prepared: the next owner goes on from the log and the files."""
+        """Nothing to prepare: the next owner recovers from the log and the files."""
         return
         yield
 
@@ -122,8 +122,7 @@ class TablePartition:
         return self._tree.size_bytes
 
     def middle(self) -> bytes:
-        """The beginning of a first column that cuts its data into two halves of about the same size; empty if there is
-        none."""
+        """The split key: a first-column boundary that divides the data about in half; empty if there is none."""
         places = self._blocks.places(self._tree.files)
         places += [(key, len(key) + entry.size_bytes) for key, entry in self._tree.memtable.rows()]
         if not places:
@@ -131,7 +130,7 @@ class TablePartition:
         places.sort()
         sizes = list(accumulate([size for _, size in places]))
         half = bisect_left(sizes, sizes[-1] // 2)
-        # Before it there must be rows.
+        # There must be rows before the split key.
         first = places[0][0]
         for key, _ in (*places[half:], *reversed(places[:half])):
             cut = self._first_column(key)
@@ -139,7 +138,7 @@ class TablePartition:
                 return cut
         return b""
 
-    # Inside
+    # Internals
 
     def _has(self, keys: Sequence[bytes]) -> bool:
         low, high = self._context.low, self._context.high
@@ -150,7 +149,7 @@ class TablePartition:
         return [position for position, key in enumerate(keys) if self._has((key,))]
 
     def _execute(self, attempt: Attempt, answer: Answer, held: Blocks, until_ns: int = NEVER) -> None:
-        """Execute a request on what is in memory and in ``held``; again when what is missing has been read."""
+        """Execute a request on the blocks in memory and in ``held``; retry after reading any missing blocks."""
         missing = attempt(held)
         if missing:
             self._blocks.fetch(missing, held, partial(self._fetched, missing, attempt, answer, held, until_ns))
@@ -158,7 +157,7 @@ class TablePartition:
     def _fetched(
         self, missing: Sequence[Missing], attempt: Attempt, answer: Answer, held: Blocks, until_ns: int, is_read: bool
     ) -> None:
-        # Otherwise a compaction has replaced a file meanwhile.
+        # If a file is gone, a compaction has replaced it meanwhile, which is no failure.
         has_failed = not is_read and all(each.file in self._tree.files for each in missing)
         if has_failed or self._context.sim.now >= until_ns:
             answer(_NOT_HERE)
@@ -203,7 +202,8 @@ class TablePartition:
     # Writes
 
     def _write(self, body: WriteRows, answer: Answer, until_ns: int) -> None:
-        """Decide a write, unless its client has asked again since: then only the last try may have an effect."""
+        """Execute a write, unless it has expired: the client may have retried, and only the last attempt may take effect.
+        """
         if self._context.sim.now >= until_ns:
             answer(_NOT_HERE)
             return
@@ -217,7 +217,7 @@ class TablePartition:
         self._stalled.append((body, answer, until_ns))
 
     def _go_on(self) -> None:
-        """A compaction has ended: the writes that wait may go on."""
+        """A compaction has ended: resume the stalled writes."""
         if not self._stalled or self._compactions.is_behind:
             return
         context = self._context
@@ -230,7 +230,7 @@ class TablePartition:
     def _log_failed(self, error: PanguError) -> None:
         self._context.give_up(reason_of(error))
 
-    # Observed
+    # Observability
 
     def _tell_use(self, *, is_end: bool = True) -> None:
         context, blocks, tree = self._context, self._blocks, self._tree

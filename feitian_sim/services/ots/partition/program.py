@@ -1,8 +1,8 @@
 """Program of OTS's partitions: it loads a partition from the files in its folder.
 
-A partition is loaded from its log and the files that it has committed. One that was split or merged takes the files of
-its parents by snapshots, which copy nothing, and sees only its own range of them. Until it has committed that, another
-try begins anew, so a crash at any time does no harm.
+A partition is recovered from its log and its committed files. After a split or merge it takes the files of its parents by
+snapshots, which copy nothing, and sees only its own range of them. Until that is committed, every attempt starts from
+scratch, so a crash at any time is safe.
 """
 
 from __future__ import annotations
@@ -30,8 +30,10 @@ from feitian_sim.services.ots.storage_config import CostConfig, StorageConfig
 
 
 class TableProgram:
-    """Program of OTS's partitions. ``initial``: the rows that are there at the beginning. ``first_column``: a key up to
-    the end of its first column; partitions begin at such keys only."""
+    """Program of OTS's partitions. ``initial``: the initial rows.
+
+    ``first_column``: truncates a key after its first column; partitions start only at such keys.
+    """
 
     def __init__(
         self,
@@ -74,7 +76,7 @@ class TableProgram:
         return TablePartition(context, self._costs, self._first_column, log, tree, blocks, done, compactions)
 
     def _first_state(self, context: PartitionContext) -> Generator[Any, Any, PartitionState]:
-        """Take the files of the dataset that have this partition's rows of the beginning."""
+        """Take over the files of the dataset that hold this partition's initial rows."""
         files = self._initial.files(context.low)
         names = [f"initial-{file.table}-{file.first}" for file in files]
         yield from _at_once(context, [_taken(context, file.path, name) for file, name in zip(files, names, strict=True)])
@@ -92,7 +94,7 @@ def _taken(context: PartitionContext, path: str, name: str) -> Steps:
 def _inherited(
     context: PartitionContext, log: PartitionLog, blocks: BlockReader, done: DoneRequests
 ) -> Generator[Any, Any, tuple[PartitionState, list[bytes]]]:
-    """This partition's part of its parents: their files, and what is in their logs alone."""
+    """This partition's share of its parents: their files, and the log records that are not in files yet."""
     files: list[FileMeta] = []
     values: list[bytes] = []
     for parent in context.parents:
@@ -114,7 +116,7 @@ def _inherited(
 
 
 def _cut(context: PartitionContext, blocks: BlockReader, file: FileMeta) -> Generator[Any, Any, FileMeta]:
-    """The file as far as it is in the partition."""
+    """The file's metadata, restricted to the partition's key range."""
     low, high = max(file.low, context.low), file.high
     if context.high:
         high = min(high, context.high)
@@ -138,7 +140,7 @@ def _is_own(context: PartitionContext, key: bytes) -> bool:
 
 
 def _at_once(context: PartitionContext, operations: Iterable[Steps]) -> Steps:
-    """Run operations of Pangu side by side. When all have ended, the first error is raised."""
+    """Run Pangu operations concurrently. When all have ended, the first error is raised."""
     running = [context.owner.process(_outcome(steps)) for steps in operations]
     errors = []
     for process in running:

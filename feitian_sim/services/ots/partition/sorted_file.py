@@ -18,7 +18,7 @@ from feitian_sim.services.ots.partition.bloom_filter import BloomFilter, key_has
 from feitian_sim.services.ots.partition.entries import DELETION, Entry
 
 Rows = Sequence[tuple[bytes, Entry]]
-#: In the index, of a block beside its first key.
+#: Index bytes per block, excluding its first key.
 _PLACE_BYTES = 8
 
 
@@ -42,7 +42,7 @@ class FileMeta:
     #: Rows in all blocks, and how many of them are deletions.
     rows: int
     deletions: int = 0
-    #: Of rows that were there at the beginning: the number of their table, and the first of them. Negative: others.
+    #: For initial rows: the number of their table, and of the first row. The table is negative for other files.
     table: int = -1
     first_row: int = 0
 
@@ -94,7 +94,7 @@ class FileIndex(Protocol):
         ...
 
     def place(self, block: int) -> int:
-        """Where in the file a block begins; for the number of blocks, where the last one ends."""
+        """The file offset of a block; for ``block == count``, the end of the last block."""
         ...
 
 
@@ -107,7 +107,7 @@ class WrittenBlock:
         flat = iter(cast("list[bytes]", msgpack.unpackb(value)))
         self._entries = dict(zip(flat, flat, strict=True))
         self._keys = list(self._entries)
-        # Entries that were needed, by key: some are needed often, and are decoded once.
+        # Cache of decoded entries, by key: some are read often.
         self._found: dict[bytes, Entry] = {}
 
     def get(self, key: bytes) -> Entry | None:
@@ -140,7 +140,7 @@ class WrittenIndex:
         return cls(firsts, places, BloomFilter(bits, probes))
 
     def encoded(self) -> tuple[int, bytes]:
-        """Its record: its size in bytes, and what it says."""
+        """The index as a record: its size in bytes, and its value."""
         bits = self._filter.bits
         size = sum(map(len, self._firsts)) + _PLACE_BYTES * len(self._places) + len(bits)
         return size, msgpack.packb((self._firsts, self._places, bits, self._filter.probes))
@@ -163,13 +163,13 @@ class WrittenIndex:
         return self._firsts[block]
 
     def place(self, block: int) -> int:
-        """Where in the file a block begins; for the number of blocks, where the last one ends."""
+        """The file offset of a block; for ``block == count``, the end of the last block."""
         return self._places[block]
 
 
 @record
 class Built:
-    """Sorted file that is to be written: its records, and what its :class:`FileMeta` says of them."""
+    """Sorted file that is to be written: its records, and the values for its :class:`FileMeta`."""
 
     records: Sequence[tuple[int, bytes]]
     index: WrittenIndex

@@ -1,8 +1,8 @@
-"""Merge tree of a partition: its rows at one instant, as the memtables and the sorted files give them together.
+"""Log-structured merge tree of a partition: the merged view of its memtables and sorted files.
 
-A lookup or a scan is one step at one instant. If it needs blocks that are not in memory, it says which. They are read,
-and the step is made again on what the partition has by then. So each answer is the state of one instant, and nothing is
-locked or kept for readers.
+A lookup or a scan is one atomic step. If it needs blocks that are not in memory, it returns which. They are read, and the
+step is retried on the partition's state at that time. So each answer is a snapshot, and nothing is locked or retained for
+readers.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.services.ots.partition.memtable import Memtable
 from feitian_sim.services.ots.partition.sorted_file import FileMeta
 from feitian_sim.services.ots.rows import Row
 
-#: The most that a scan reads ahead in one file, in bytes.
+#: Maximum read-ahead of a scan in one file, in bytes.
 _AHEAD_BYTES = 1 << 20
 
 
@@ -33,7 +33,7 @@ class Run:
         self.lows = [file.low for file in self.files]
 
     def file_at(self, key: bytes) -> int:
-        """The number of the first file that ends behind a key; the number of files if there is none."""
+        """The number of the first file that ends after a key; the number of files if there is none."""
         place = max(0, bisect_right(self.lows, key) - 1)
         return place if not self.files or key < self.files[place].high else place + 1
 
@@ -55,7 +55,7 @@ class Tree:
         self.set_files(files)
 
     def set_files(self, files: Iterable[FileMeta]) -> None:
-        """From now on these are the sorted files."""
+        """Replace the set of sorted files."""
         self.files = tuple(sorted(files, key=attrgetter("age")))
         self._runs = [Run(run) for _, run in groupby(self.files, key=attrgetter("age"))]
         self.newest_runs = sum([not run.files[0].level for run in self._runs])
@@ -110,10 +110,10 @@ class Tree:
     def scan(
         self, low: bytes, high: bytes, limit: int, limit_bytes: int, columns: Sequence[str], held: Blocks
     ) -> tuple[list[tuple[bytes, Row]], bytes] | list[Missing]:
-        """Rows from ``low`` up to, not including, ``high`` (empty: no end), and the first key that was not looked at
-        (empty: none is left); or the blocks that are missing.
+        """Rows from ``low`` to ``high`` (exclusive; empty: no end) and the next key, or the missing blocks.
 
-        It goes on from block to block: up to the next end of a block in any file, it has what all files say.
+        The next key is the first one not scanned; empty if none is left. The scan advances block by block: it merges all
+        files up to the nearest block end in any of them.
         """
         rows: list[tuple[bytes, Row]] = []
         while True:
@@ -141,7 +141,7 @@ class Tree:
     def _parts(
         self, low: bytes, high: bytes, limit: int, ahead_bytes: int, held: Blocks
     ) -> tuple[list[Iterable[tuple[bytes, Entry]]], bytes, list[Missing]]:
-        """The newest first, what each memtable and run has from ``low`` up to a common edge."""
+        """The entries of each memtable and run from ``low`` up to a common edge, newest first."""
         found, edge, missing = [], high, []
         for run in self._runs:
             place = run.file_at(low)
@@ -169,7 +169,7 @@ class Tree:
         return parts, edge, missing
 
     def _ahead(self, files: Sequence[FileMeta], low: bytes, high: bytes, limit: int, limit_bytes: int) -> list[Missing]:
-        """What a scan needs of a run from ``low`` on, as far as can be told."""
+        """Read-ahead: the blocks of a run that a scan from ``low`` is estimated to need."""
         missing: list[Missing] = []
         left_bytes = min(limit_bytes, _AHEAD_BYTES, limit * (files[0].blocks_bytes // files[0].rows + 1))
         for file in files:

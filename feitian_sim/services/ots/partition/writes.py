@@ -1,8 +1,8 @@
 """Write path: conditions are checked, the entries go to the log, and are applied when they are acknowledged.
 
-The writes of a partition take effect in the order of its log. A condition is checked against the state after all writes
-that are before it in the log, also those that are under way; readers do not see these yet. What was decided because of a
-write that is under way is answered after it, since it may still be lost.
+The writes of a partition take effect in log order. A condition is checked against the state after all earlier writes in
+the log, including those in flight, which readers do not see yet. A reply that depends on an in-flight write waits for it,
+since that write may still be lost.
 """
 
 from __future__ import annotations
@@ -43,15 +43,15 @@ class Writes:
         self._done = done
         self._written = written
         self._failed = failed
-        # By key: what all writes under way leave together, and the number of the last of them.
+        # By key: the merged entry of all in-flight writes, and the number of the last of them.
         self._under_way: dict[bytes, tuple[Entry, int]] = {}
-        # Appends begun and ended, and answers that wait for one.
+        # Appends started and ended, and replies that wait for an append.
         self._begun = self._ended = 0
         self._after: dict[int, list[Callable[[], object]]] = {}
 
     def execute(self, request: WriteRows, answer: Callable[[Answered], object], held: Blocks) -> list[Missing]:
-        """Decide a request now, and answer when it is durable; or return what must be read before it can be decided."""
-        # By key: how writes ended that the request has made before, and what it writes now.
+        """Execute a request now and reply when it is durable, or return the blocks that must be read first."""
+        # By key: the outcomes of earlier attempts of this request, and what it writes now.
         before: dict[bytes, str] = {}
         errors: dict[bytes, str] = {}
         entries: dict[bytes, Entry] = {}

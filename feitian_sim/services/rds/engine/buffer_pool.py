@@ -39,10 +39,10 @@ class BufferPool:
         self._origin = origin
         self._durable = durable
         self._pages: OrderedDict[int, Page] = OrderedDict()
-        # Reads and writes under way, by page.
+        # Reads and writes in flight, by page.
         self._reading: dict[int, CallEvent] = {}
         self._writing: dict[int, CallEvent] = {}
-        #: Pages asked for, and those of them that had to be read from the disk.
+        #: Pages requested, and those of them that had to be read from the disk.
         self.asked = self.read = 0
         self.written = 0
 
@@ -60,7 +60,7 @@ class BufferPool:
         return self._pages.get(number)
 
     def add(self, number: int) -> Page:
-        """A page that is made anew."""
+        """Add a new, empty page."""
         page = self._pages[number] = Page(number, 0, [], [])
         return page
 
@@ -97,7 +97,7 @@ class BufferPool:
         return self._offset_bytes + number * PAGE_BYTES
 
     def _make_room(self) -> Steps:
-        """Drop the page that was not used for longest, after it was written if it is dirty."""
+        """Evict the least recently used page, writing it first if it is dirty."""
         while len(self._pages) >= self._most:
             page = next((one for number, one in self._pages.items() if number not in self._writing), None)
             if page is None:

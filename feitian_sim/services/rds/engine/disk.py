@@ -1,7 +1,6 @@
-"""Disk of a member, as one life of its server uses it: a life that is over writes nothing more.
+"""Disk of a member, as one incarnation of its server uses it: a past incarnation is fenced from writing.
 
-A primary that is replaced begins a new life from its disks, as after a crash. What the old life has under way must have
-ended before.
+A primary that is replaced restarts from its disks, as after a crash. The old incarnation's I/O in flight must end first.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from feitian_sim.services.ecs.program import BlockDevice
 
 
 class DiskClosed(SimulatedError):
-    """The life of the server that used the disk is over."""
+    """The incarnation of the server that used the disk has ended."""
 
 
 class Disk:
@@ -62,7 +61,7 @@ class Disk:
                 self._quiet.arrived(None)
 
     def close(self) -> Steps:
-        """Refuse all operations from now on, and wait until those under way have ended."""
+        """Reject all further operations, and wait until those in flight have ended."""
         self._is_closed = True
         if self._under_way:
             self._quiet = CallEvent(self._sim)

@@ -1,7 +1,7 @@
-"""Epochs of redo records: where the logs of two members part. Pure.
+"""Epochs of redo records: where the logs of two members diverge. Pure.
 
-Each primary writes its records under an epoch of its own. Two logs are equal as long as their epochs are, since one
-primary writes one record under a number.
+Each primary writes its records under an epoch of its own. Two logs are equal as long as their epochs are, since a primary
+writes only one record per LSN.
 """
 
 from __future__ import annotations

@@ -1,8 +1,7 @@
 """Clustered index: the rows of a table in the leaves of a B+ tree, in the order of their primary keys.
 
-Everything here is computed on pages in memory. Where one is missing, :class:`PageMissing` is raised before anything has
-changed; the caller reads the page and begins again. Leaves that become empty leave the index. Their pages are not used
-again.
+Everything here is computed on pages in memory. If one is missing, :class:`PageMissing` is raised before anything has
+changed; the caller reads the page and retries. Empty leaves are removed from the index. Their pages are not reused.
 """
 
 from __future__ import annotations
@@ -46,7 +45,7 @@ class Index:
         return row
 
     def scan(self, low: Key, high: Key, most: int) -> list[tuple[Key, Row]]:
-        """At most so many rows from the key ``low`` up to ``high``, without that; ``high`` empty: up to the end."""
+        """At most ``most`` rows from the key ``low`` to ``high`` (exclusive); ``high`` empty: to the end."""
         found: list[tuple[Key, Row]] = []
         begin: Key | None = low
         while begin is not None and (not high or begin < high):
@@ -61,7 +60,7 @@ class Index:
             begin = _next_begin(path, begin)
         return found
 
-    # Changes: each is carried out at once, and appended to ``changes``
+    # Changes: each is applied at once, and appended to ``changes``
 
     def put(self, key: Key, row: Row, new_page: Callable[[], Page], changes: list[Change]) -> None:
         """Write a row."""
@@ -110,7 +109,7 @@ class Index:
 
 
 def _next_begin(path: list[Page], key: Key) -> Key | None:
-    """The key at which the next leaf begins; None behind the last."""
+    """The key at which the next leaf starts; None after the last."""
     for page in path[-2::-1]:
         place = max(1, bisect_right(page.keys, key))
         if place < len(page.keys):

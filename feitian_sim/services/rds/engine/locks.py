@@ -1,8 +1,7 @@
 """Row locks: shared and exclusive, held until the transaction ends (two-phase), with deadlock detection.
 
-A request that conflicts waits behind those that came before it. Transactions that wait for each other in a circle would
-wait for ever. The circle is found when it closes, and the one of them that has written least is the victim, as in
-InnoDB.
+A conflicting request queues behind earlier ones. A cycle in the wait-for graph is detected when it closes, and the
+transaction in it with the fewest rows written is the victim, as in InnoDB.
 """
 
 from __future__ import annotations
@@ -16,7 +15,7 @@ class Holder(Protocol):
 
     @property
     def number(self) -> int:
-        """Its place in the order in which transactions began."""
+        """Its sequence number, in the order in which transactions started."""
         ...
 
     @property
@@ -48,7 +47,7 @@ class _RowLock:
         self.queue: list[Request] = []
 
     def admits(self, holder: Holder, exclusive: bool) -> bool:
-        """Whether no present holder is in the way."""
+        """Whether the request conflicts with no current holder."""
         others = len(self.holders) - (holder.number in self.holders)
         return not others or not (exclusive or self.exclusive)
 
@@ -80,16 +79,15 @@ class RowLocks:
         self._held.setdefault(holder.number, {})[row] = None
 
     def wait(self, request: Request) -> None:
-        """Wait for a lock that :meth:`take` refused."""
+        """Wait for a lock that :meth:`take` could not grant."""
         lock, holder = self._locks[request.row], request.holder
-        # One that has the row already comes first: the others wait for it in any case.
+        # A lock upgrade goes first: the others wait for this holder in any case.
         place = 0 if holder.number in lock.holders else len(lock.queue)
         lock.queue.insert(place, request)
         self._waiting[holder.number] = request
 
     def victim(self, holder: Holder) -> Holder | None:
-        """The transaction to roll back if this one waits in a circle: the one that has written least, of these the
-        last."""
+        """The deadlock victim if this transaction is in a cycle: fewest rows written, then the youngest."""
         circle = self._circle(holder)
         return min(circle, key=lambda one: (one.weight, -one.number)) if circle else None
 
@@ -107,7 +105,7 @@ class RowLocks:
                 yield before.holder
 
     def _circle(self, start: Holder) -> list[Holder]:
-        """The transactions of a circle through ``start``; empty if there is none."""
+        """The transactions of a wait-for cycle through ``start``; empty if there is none."""
         seen: dict[int, None] = {}
         path: list[tuple[Holder, Iterator[Holder]]] = [(start, self._waits_for(start))]
         while path:

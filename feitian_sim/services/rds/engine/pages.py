@@ -30,8 +30,7 @@ _pack = msgpack.Packer().pack
 
 
 class Page:
-    """One page in memory: sorted keys, each with a row, or above level 0 with the number of the page that begins
-    there."""
+    """One page in memory: sorted keys, each with a row or, above level 0, the number of a child page."""
 
     __slots__ = ("dirty_since", "keys", "level", "lsn", "number", "values")
 
@@ -52,7 +51,7 @@ class Page:
         return self.values[place] if place < len(self.keys) and self.keys[place] == key else None
 
     def change(self, what: str, one: Any, two: Any) -> None:
-        """Carry out a change."""
+        """Apply a change."""
         keys, values = self.keys, self.values
         if what == "make":
             self.level = one

@@ -16,7 +16,7 @@ import msgpack
 from feitian_sim.kernel import record
 from feitian_sim.services.rds.engine.pages import PAGE_BYTES, Change
 
-#: Size of a record beside its rows: header, and type and place of each change. Source: the order of InnoDB's records.
+#: Size of a record excluding its rows: header, and type and place of each change. Source: roughly InnoDB's records.
 RECORD_BYTES = 64
 CHANGE_BYTES = 16
 
@@ -56,8 +56,8 @@ def records_from(image: bytes) -> list[Redo]:
 def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[bytes], int]:
     """The blocks of a batch that is written at ``position``, and the checksum of the last.
 
-    Each checksum covers the one before (``seal``). So a block that an earlier life of the log has left behind the end
-    is not taken for a part of it.
+    Each checksum covers the one before (``seal``). So a stale block that an earlier incarnation left beyond the end of
+    the log is not mistaken for a part of it.
     """
     image, count = records_image(batch), blocks_of(batch)
     share, blocks = -(-len(image) // count), []
@@ -78,7 +78,7 @@ class BatchReader:
     """Reads the log block by block from ``position`` on; ``seal`` is the checksum before."""
 
     def __init__(self, position: int, seal: int) -> None:
-        #: Place and checksum behind the last whole batch.
+        #: Position and checksum after the last complete batch.
         self.position, self.seal = position, seal
         #: Whether the log ends here: the next block is torn or old, or was never written.
         self.is_over = False
@@ -105,13 +105,13 @@ class BatchReader:
 
 
 def sealed(content: Any) -> bytes:
-    """Something that is written in one block, with its checksum."""
+    """Serialize content for one block, with a checksum."""
     image: bytes = _pack(content)
     return crc32(image).to_bytes(4, "little") + image
 
 
 def unsealed(block: bytes) -> Any:
-    """What was written in a block; None if it is damaged or empty."""
+    """The content of a block; None if it is damaged or empty."""
     if len(block) < 5 or crc32(block[4:]) != int.from_bytes(block[:4], "little"):
         return None
     return msgpack.unpackb(block[4:], use_list=False, strict_map_key=False)

@@ -1,6 +1,6 @@
-"""Redo log: a circular log on a disk. A transaction has committed when its record is durable here.
+"""Redo log: a circular write-ahead log on a disk. A transaction has committed when its record is durable here.
 
-Transactions that commit while a flush is under way share the next one (group commit). The last records also stay in
+Transactions that commit while a flush is in progress share the next one (group commit). The last records also stay in
 memory, for members that are behind.
 """
 
@@ -27,7 +27,7 @@ class LogPlace:
 
     #: Records up to this one are not needed.
     lsn: int
-    #: Number of the block where the next batch begins, counted since the log began, and the checksum before it.
+    #: Number of the block where the next batch starts, counted from the start of the log, and the checksum before it.
     position: int
     seal: int
 
@@ -60,7 +60,7 @@ class RedoLog:
         self._on_durable = on_durable
         self._position = self._seal = 0
         self._needed = LogPlace(0, 0, 0)
-        # Where batches begin: the number of their first record, position and checksum before.
+        # Start of each batch: the number of its first record, its position and the checksum before it.
         self._batches: deque[tuple[int, int, int]] = deque()
         self._pending: deque[Redo] = deque()
         # Blocks that they take if each is written by itself.
@@ -77,7 +77,7 @@ class RedoLog:
         #: The last records, and their size.
         self.tail: deque[Redo] = deque()
         self._tail_bytes = 0
-        # Members that copy pages will need the records behind these, if they ask again before these times.
+        # By member that copies pages: the LSN after which records are retained for it, and until when.
         self._kept_for: dict[str, tuple[int, int]] = {}
         #: Flushes, and records in them.
         self.flushes = self.flushed_records = 0
@@ -85,7 +85,7 @@ class RedoLog:
     # Recovery
 
     def begin(self, place: LogPlace, epochs: list[tuple[int, int]]) -> None:
-        """Continue behind a place, without the records that lie there."""
+        """Continue the log after ``place``, discarding any records there."""
         self._needed, self._position, self._seal = place, place.position, place.seal
         self.last_lsn = self.durable_lsn = place.lsn
         self.epochs = epochs
@@ -96,7 +96,7 @@ class RedoLog:
         self._tail_bytes = 0
 
     def recover(self, place: LogPlace, epochs: list[tuple[int, int]]) -> Steps:
-        """Read the records behind a place into the tail, up to the first block that is torn or old."""
+        """Read the records after ``place`` into the tail, up to the first block that is torn or stale."""
         self.begin(place, epochs)
         reader, read = BatchReader(place.position, place.seal), 0
         while not reader.is_over and read < self._blocks:
@@ -205,14 +205,14 @@ class RedoLog:
 
     @property
     def end(self) -> tuple[int, int]:
-        """Position behind the last batch that is durable, and the checksum there."""
+        """Position after the last durable batch, and the checksum there."""
         return self._position, self._seal
 
     def has_room(self, size_bytes: int) -> bool:
         """Whether records of this size can be appended. If not, a checkpoint must make room: :meth:`room` waits for it.
 
-        Ask before the pages are changed. A checkpoint writes no page whose redo record is not durable, and would wait
-        for ever for one that itself waits for room.
+        Call this before changing the pages. A checkpoint writes no page whose redo record is not durable, so it would
+        deadlock with a record that waits for room.
         """
         count = 1 + size_bytes // PAGE_BYTES
         return self._position + self._pending_blocks + count - self._needed.position <= self._blocks
@@ -240,7 +240,7 @@ class RedoLog:
         self._kept_for[member] = lsn, until_ns
 
     def forget(self, member: str) -> None:
-        """The member has what it needs."""
+        """Stop retaining records for this member."""
         self._kept_for.pop(member, None)
 
     def since(self, lsn: int) -> list[Redo] | None:

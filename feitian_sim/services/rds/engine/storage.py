@@ -1,8 +1,7 @@
 """Storage of one member: pages, redo log and checkpoints on its disks, and recovery after a crash.
 
-A checkpoint writes all changed pages, then says from which place in the log recovery begins. Recovery reads the log
-from there and applies each record to the pages that do not have it yet. Another member's records are applied in the
-same way.
+A checkpoint writes all dirty pages, then records the log position at which recovery starts. Recovery reads the log from
+there and applies each record to the pages that do not have it yet. Another member's records are applied in the same way.
 """
 
 from __future__ import annotations
@@ -28,9 +27,9 @@ T = TypeVar("T")
 RowName = tuple[str, Key]
 #: Blocks before the log: two headers, written in turn, so that a crash leaves one of them.
 _HEADERS = 2
-#: Most that the changes for one row take in a redo record beside the row, where pages are split up to the root.
+#: Maximum overhead of one row's changes in a redo record, when pages are split up to the root.
 _MOST_CHANGES_BYTES = 16 * CHANGE_BYTES
-#: Rows of which it is known by which transaction they were written. Source: binlog_transaction_dependency_history_size.
+#: Number of rows whose last writer is remembered. Source: binlog_transaction_dependency_history_size.
 _HISTORY_ROWS = 25_000
 
 
@@ -78,11 +77,11 @@ class Storage:
         }
         #: The last record whose changes are on the pages.
         self.applied_lsn = 0
-        #: The first page behind all that are used.
+        #: The first page after all used pages.
         self.end_page = self.layout.end
         #: Pages may be newer than ``applied_lsn`` until it has reached this: they were copied from another member.
         self.consistent_lsn = 0
-        #: Whether a copy was begun and not finished: nothing here can be used.
+        #: Whether a copy was started and not finished: nothing here can be used.
         self.is_partial = False
         # By which record each row was last written, since the record ``_history_lsn``.
         self._written_by: dict[RowName, int] = {}
@@ -95,7 +94,7 @@ class Storage:
     # Recovery and checkpoints
 
     def open(self) -> Generator[Any, Any, int]:
-        """Recover what the disks have; how many records were replayed."""
+        """Recover from the disks; returns the number of records replayed."""
         blocks = yield from self._log_disk.read(0, _HEADERS * PAGE_BYTES)
         headers = [header for header in map(unsealed, blocks) if header is not None]
         place = LogPlace(0, 0, 0)
@@ -116,7 +115,7 @@ class Storage:
         return len(replayed)
 
     def checkpoint(self) -> Steps:
-        """Write all changed pages, so that recovery begins at the present record."""
+        """Write all dirty pages, so that recovery starts at the current record."""
         if self._is_checkpointing:
             return
         self._is_checkpointing = True
@@ -140,7 +139,7 @@ class Storage:
             self._run(self.checkpoint())
 
     def _checkpoint_later(self) -> None:
-        """Something has changed: there will be a checkpoint after the interval."""
+        """After a change: schedule a checkpoint after the interval."""
         if not self._checkpoint_is_due:
             self._checkpoint_is_due = True
             self._owner.call_later(self._config.checkpoint_every, self._checkpoint_now)
@@ -210,7 +209,7 @@ class Storage:
         """The last record that has written one of these rows, which the record ``lsn`` writes now."""
         history, last_lsn = self._written_by, self._history_lsn
         for name in writes:
-            # Own tables, whose names begin so, make no transactions depend on each other.
+            # Internal tables, whose names start with an underscore, create no dependencies between transactions.
             if name[0][0] != "_":
                 last_lsn = max(last_lsn, history.get(name, 0))
                 history[name] = lsn
@@ -236,7 +235,7 @@ class Storage:
         pages: dict[int, Page | None] = {}
         for number, what, _, _ in record.changes:
             if number not in pages:
-                # A page that is made anew need not be read.
+                # A newly created page need not be read.
                 pages[number] = self.pool.resident(number) if what == "make" else self.pool.page(number)
         for number, what, one, two in record.changes:
             page = pages[number]

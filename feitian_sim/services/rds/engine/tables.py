@@ -1,7 +1,7 @@
-"""Tables: a name, the size of a row, and the rows that are there at the beginning.
+"""Tables: a name, the size of a row, and the initial rows.
 
-The rows of the beginning are not written by anybody. A page that was never written has the content that a bulk load
-would have given it: it is computed when the page is first read. Such pages are preloaded on the data disk
+Initial rows are never actually written. A page that was never written has the content that a bulk load would have given
+it: it is computed when the page is first read. Such pages are preloaded on the data disk
 (:meth:`~.buffer_pool.BufferPool.preload`), so they take the same space and cost the same read as written ones.
 """
 
@@ -21,11 +21,11 @@ INDEX_ENTRIES = PAGE_BYTES // ENTRY_BYTES
 
 
 class FirstRows(Protocol):
-    """Rows of a table at the beginning, in the order of their keys."""
+    """Initial rows of a table, in key order."""
 
     @property
     def count(self) -> int:
-        """How many there are."""
+        """The number of rows."""
         ...
 
     def key(self, number: int) -> Key:
@@ -38,7 +38,7 @@ class FirstRows(Protocol):
 
 
 class NoRows:
-    """An empty table at the beginning."""
+    """The initial rows of an empty table."""
 
     count = 0
 
@@ -70,7 +70,7 @@ class Table:
 
 
 class TableLayout:
-    """Pages of one table at the beginning: its root at ``first``, then level by level down to the leaves."""
+    """Initial pages of one table: its root at ``first``, then level by level down to the leaves."""
 
     def __init__(self, table: Table, first: int) -> None:
         self.table = table
@@ -85,11 +85,11 @@ class TableLayout:
         for level in range(len(counts) - 2, -1, -1):
             self._firsts[level] = self._firsts[level + 1] + counts[level + 1]
         self._counts = counts
-        #: The first page behind the table's.
+        #: The first page after the table's pages.
         self.end = self._firsts[0] + counts[0]
 
     def page(self, number: int) -> Page:
-        """A page as it is at the beginning."""
+        """A page in its initial state."""
         level = next(one for one, first in enumerate(self._firsts) if first <= number)
         place, rows = number - self._firsts[level], self.table.rows
         if level:
@@ -109,10 +109,10 @@ class TableLayout:
 
 
 class Layout:
-    """Pages of all tables at the beginning. The members of a database have one together (:func:`layout_of`)."""
+    """Initial pages of all tables. The members of a database share one layout (:func:`layout_of`)."""
 
     def __init__(self, tables: Sequence[Table]) -> None:
-        # Those that were asked for, which no member changes.
+        # Cache of computed pages, which no member changes.
         self._made: dict[int, Page] = {}
         self.tables: dict[str, TableLayout] = {}
         self.end = 0
@@ -121,7 +121,7 @@ class Layout:
             self.end = layout.end
 
     def page(self, number: int) -> Page:
-        """A page that was never written. Behind all tables it is empty."""
+        """A page that was never written. Pages after all tables are empty."""
         made = self._made.get(number)
         if made is None:
             of = next((layout for layout in self.tables.values() if number < layout.end), None)
@@ -133,7 +133,7 @@ _layouts: WeakValueDictionary[tuple[Table, ...], Layout] = WeakValueDictionary()
 
 
 def layout_of(tables: Sequence[Table]) -> Layout:
-    """The layout of these tables, made once for all who have it at the same time."""
+    """The layout of these tables, shared by all its concurrent users."""
     key = tuple(tables)
     found = _layouts.get(key)
     if found is None:

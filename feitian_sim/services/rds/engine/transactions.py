@@ -1,8 +1,8 @@
 """Transactions on the primary: statements under row locks, and the commit.
 
-A transaction keeps what it has written to itself until it commits. Then all of it goes to the pages and, as one record,
-to the log. Its locks are released when the commit is answered (strict two-phase locking), so transactions are
-serializable, except that a range does not keep out rows that are inserted into it.
+A transaction keeps its writes private until it commits. Then they go to the pages and, as one record, to the log. Its
+locks are released when the commit is acknowledged (strict two-phase locking), so transactions are serializable, except
+that range reads do not prevent phantoms.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ from feitian_sim.services.rds.errors import (
 )
 from feitian_sim.services.rds.statements import Delete, Insert, Select, SelectRange, Statement, Update
 
-#: Of each connection, the number of the last transaction that it has committed. It is written with the transaction
-#: itself, so a client that got no answer can ask, also after a fail-over.
+#: By connection, the number of its last committed transaction. It is written with the transaction itself, so a client
+#: that got no reply can query the commit status, also after a failover.
 COMMITS = Table("_commits", 64)
 
 
@@ -58,7 +58,7 @@ class Transaction:
 
 
 class Transactions:
-    """The transactions of a primary. ``on_abort(transaction)`` is told of those that the server rolls back."""
+    """The transactions of a primary. ``on_abort(transaction)`` is called for those that the server rolls back."""
 
     def __init__(
         self,
@@ -77,12 +77,12 @@ class Transactions:
         self._begun = 0
 
     def begin(self, connection: str = "", id: int = 0) -> Transaction:
-        """Begin a transaction."""
+        """Start a transaction."""
         self._begun += 1
         return Transaction(self._begun, connection, id, self._sim.now)
 
     def execute(self, transaction: Transaction, statement: Statement) -> Steps:
-        """Carry out a statement; its result. Raises :class:`RdsError`."""
+        """Execute a statement and return its result. Raises :class:`RdsError`."""
         if transaction.error:
             raise RdsError(transaction.error)
         if not self._storage.has(statement.table):
@@ -125,7 +125,7 @@ class Transactions:
 
     def _select_range(self, transaction: Transaction, asked: SelectRange) -> Steps:
         table, low, high = asked.table, asked.low, asked.high
-        # Own deletions may hide as many rows as there are.
+        # Each of the transaction's own writes may be a deletion that hides a row.
         most = asked.limit + len(transaction.writes)
         found = yield from self._storage.when_ready(partial(self._storage.scan, table, low, high, most))
         keys = [key for key, _ in found]
@@ -165,7 +165,7 @@ class Transactions:
             raise RdsError(transaction.error or LOCK_WAIT_TIMEOUT, f"{row[0]} {row[1]}")
 
     def _look_for_idle(self, request: Request, granted: CallEvent) -> None:
-        """A lock was waited for so long: roll back those in the way whose clients are silent."""
+        """After a long lock wait: roll back the blocking transactions whose clients are idle."""
         if granted.triggered:
             return
         for holder in list(self.locks.blockers(request)):
@@ -176,10 +176,10 @@ class Transactions:
         if not granted.triggered:
             self._owner.call_later(self._config.idle, self._look_for_idle, request, granted)
 
-    # Ends
+    # Commit and rollback
 
     def abort(self, transaction: Any, error: str) -> None:
-        """Roll a transaction back for a reason of the server's."""
+        """Abort a transaction on the server's initiative."""
         transaction.error = error
         self.roll_back(transaction)
         self._on_abort(transaction)
@@ -206,5 +206,5 @@ class Transactions:
         return record.lsn
 
     def end(self, transaction: Transaction) -> None:
-        """The commit is answered."""
+        """Release the locks once the commit is acknowledged."""
         self.locks.release(transaction)

@@ -1,8 +1,8 @@
-"""Load of a bank: clients move money between accounts and read all of them, as Jepsen's bank test does.
+"""Bank load: clients move money between accounts and read all of them, as Jepsen's bank test does.
 
-Each operation is published with its begin and its end (``history.invoked``, ``history.returned``). A read of all
-accounts returns ``account:balance`` for each, joined by spaces; one from a replica also has ``lag_ns=...`` at the end.
-A transfer has the argument ``from>to:amount``, and returns ``refused`` if there was too little money.
+The start and end of each operation are emitted (``history.invoked``, ``history.returned``). A read of all accounts
+returns ``account:balance`` for each, joined by spaces; one from a replica also has ``lag_ns=...`` at the end. A transfer
+has the argument ``from>to:amount``, and returns ``refused`` if there was too little money.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ class BankClients:
 
     def _begin(self) -> None:
         if not self._is_restored and self._sim.facts.wants(Invoked):
-            # What the accounts have before the first transfer.
+            # The balances before the first transfer.
             balances = [self._first_rows.row((number,))["balance"] for number in range(self._accounts)]
             name = f"{self.name}-open"
             self._sim.emit(Invoked("rds", self.name, name, 0, self.config.database, "open", " ".join(map(str, balances))))
@@ -126,7 +126,7 @@ class BankClients:
             found = yield from database.read(SelectRange(ACCOUNTS))
             return "ok", f"{_as_text(found.results[0])} lag_ns={found.lag_ns}"
         except RdsError as error:
-            # Where the client knows that nothing has happened, it says so.
+            # Report a definite failure where the client knows that nothing took effect.
             return ("fail" if error.code in RETRIABLE or op != "transfer" else "unknown"), error.code
 
 

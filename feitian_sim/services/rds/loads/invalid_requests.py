@@ -1,6 +1,6 @@
-"""Wrong requests to RDS. The fixture is one row of a table that the scenario declares, and that no other load uses.
+"""Invalid requests to RDS. The fixture is one row of a table that the scenario declares and no other load uses.
 
-Each wrong statement follows a right one in its transaction, which must be rolled back with it.
+Each invalid statement follows a valid one in its transaction, which must be rolled back with it.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from feitian_sim.workloads.context import LoadContext
 from feitian_sim.workloads.wrong_requests.tenant import Tenant, WrongRequest, error_of, wrong
 
 _KEY, _ROW = (0,), {"value": 0}
-#: A transaction that is too large for the redo log is tried only if so many rows make one.
+#: A transaction that is too large for the redo log is tested only if it needs at most this many rows.
 _MOST_ROWS = 1000
 
 
@@ -36,7 +36,7 @@ class RdsTenant(Tenant):
             raise ScenarioError(f"load {name}: a database of rds needs a table for it: add tables: [{{name: notes}}]")
         self._database, self._table = database, database.tables[0].name
         self._change = Update(self._table, _KEY, add={"value": 1})
-        # A call lasts longer than a wait for a lock.
+        # The call timeout must exceed the lock wait timeout.
         patient = cell.config.client.model_copy(
             update={"call": cell.config.client.call + database.transactions.lock_wait}
         )
@@ -81,7 +81,7 @@ class RdsTenant(Tenant):
             yield wrong("write more than the redo log holds", errors.TRANSACTION_TOO_LARGE, commit, change, *inserts)
 
     def _begin(self) -> OpenTransaction:
-        """A transaction on a new connection, which is not tried again."""
+        """A transaction on a new connection, without retries."""
         return OpenTransaction(self._client, self.new_name(), 1)
 
     def _write_as(self, database: str) -> Steps:
@@ -91,7 +91,7 @@ class RdsTenant(Tenant):
             raise RdsError(reply.code, reply.text)
 
     def _write_what_is_locked(self) -> Steps:
-        """The holder of the lock keeps talking, so that it is not rolled back as idle."""
+        """The lock holder keeps sending statements, so that it is not rolled back as idle."""
         holder, waiter = self._begin(), self._begin()
         yield from holder.do(self._change)
         waiting = self.sim.process(error_of(waiter.do(self._change)))
@@ -106,7 +106,7 @@ class RdsTenant(Tenant):
             raise waiting.value
 
     def _commit_too_late(self) -> Steps:
-        """The holder of the lock is silent until another transaction has got it."""
+        """The lock holder stays idle until another transaction has acquired the lock."""
         holder, waiter = self._begin(), self._begin()
         yield from holder.do(self._change)
         yield from waiter.do(self._change)

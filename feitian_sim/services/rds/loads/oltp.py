@@ -29,7 +29,7 @@ _RANGE = 10
 
 
 def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
-    """The database whose tables another one begins with, or its own. Raises ScenarioError if there is none."""
+    """The database that defines the named one's initial tables. Raises ScenarioError if the name is unknown."""
     databases = {one.name: one for one in cell.config.databases}
     if name not in databases:
         raise ScenarioError(f"load {load}: rds.databases has no {name} (databases: {', '.join(databases) or 'none'})")
@@ -86,7 +86,7 @@ class OltpClients:
         return self._pace.check()
 
     def _begin(self, worker: int, ended: Ended) -> None:
-        """Draw a transaction. A client of a closed load has its own draws, since it begins when its last one ends."""
+        """Draw a transaction. Each closed-loop client has its own stream, since it starts when its last one ends."""
         entity = worker if self.config.arrival is None else -1
         draws = self._draws.get(entity)
         if draws is None:
@@ -132,7 +132,7 @@ class OltpClients:
 
 
 def _one_by_one(statements: list[Statement]) -> Any:
-    """Steps that carry out each statement when the one before is answered."""
+    """Steps that execute each statement after the reply to the previous one."""
 
     def steps(t: OpenTransaction) -> Steps:
         for statement in statements:

@@ -59,7 +59,7 @@ def _elsewhere(draws: Stream, home: int, warehouses: int, share: float) -> int:
 
 
 class Terminal:
-    """A terminal of a warehouse. Each method draws what a transaction asks for, and returns its steps."""
+    """A terminal of a warehouse. Each method draws the inputs of a transaction, and returns its steps."""
 
     def __init__(self, home: int, warehouses: int, draws: Stream) -> None:
         self._home = home
@@ -67,7 +67,7 @@ class Terminal:
         self._draws = draws
 
     def begin(self, op: str) -> Any:
-        """The steps of a transaction of this kind, which may be taken several times."""
+        """The steps of a transaction of this kind, which may be retried."""
         made = {
             "new_order": self._new_order,
             "payment": self._payment,
