@@ -74,7 +74,7 @@ class Credential:
     def renew(self, capabilities: tuple[Capability, ...]) -> None:
         """Hold these capabilities from now on."""
         self.capabilities = capabilities
-        self.expires_ns = min((one.grant.expires_ns for one in capabilities), default=0)
+        self.expires_ns = min((capability.grant.expires_ns for capability in capabilities), default=0)
         self.renewals += 1
 
     def fitting(self, need: Need, message: Any) -> Capability | None:

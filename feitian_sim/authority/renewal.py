@@ -50,7 +50,7 @@ class Renewals:
 
     def tell_due(self) -> None:
         """Emit, for checkers, which live processes are overdue with their renewal."""
-        self._holders = [one for one in self._holders if one[0].alive]
+        self._holders = [entry for entry in self._holders if entry[0].alive]
         retry_ns = self.deadline_ns + self.pause_ns
         for endpoint, credential in self._holders:
             if credential.expires_ns - self.config.renew_before < self.sim.now:

@@ -58,17 +58,25 @@ class Checker:
     def evaluated(self) -> Mapping[str, int]:
         """Number of evaluations of each enabled invariant; optional ones that were never evaluated are omitted."""
         judging = [invariant for invariant in self.invariants if invariant.is_judging]
-        return {one.id: one.evaluated for one in judging if one.evaluated or self._must_judge(one)}
+        return {
+            invariant.id: invariant.evaluated
+            for invariant in judging
+            if invariant.evaluated or self._must_judge(invariant)
+        }
 
     def evaluated_under(self, fault_kinds: Collection[str]) -> dict[str, int]:
         """As :attr:`evaluated`; also omits unevaluated invariants that none of these fault kinds can trigger."""
-        idle = [one.id for one in self.invariants if one.after_faults and set(one.after_faults).isdisjoint(fault_kinds)]
+        idle = [
+            invariant.id
+            for invariant in self.invariants
+            if invariant.after_faults and set(invariant.after_faults).isdisjoint(fault_kinds)
+        ]
         return {name: count for name, count in self.evaluated.items() if count or name not in idle}
 
     @property
     def applicable(self) -> Mapping[str, int]:
         """Number of evaluations of each enabled invariant, optional ones included."""
-        return {one.id: one.evaluated for one in self.invariants if one.is_judging}
+        return {invariant.id: invariant.evaluated for invariant in self.invariants if invariant.is_judging}
 
     def _must_judge(self, invariant: Invariant) -> bool:
         return not invariant.surely_with or any(part in self._parts for part in invariant.surely_with)

@@ -155,6 +155,6 @@ class _Joined:
             above[key] = key = above[above[key]]
         return key
 
-    def join(self, one: str, other: str) -> None:
-        root, joining = self.root(one), self.root(other)
+    def join(self, key: str, other: str) -> None:
+        root, joining = self.root(key), self.root(other)
         self.above[joining] = root

@@ -65,7 +65,7 @@ class _Duel:
 
     def elected(self, fact: Any) -> bool:
         """Whether another member leads already."""
-        others = [one for one in self._leading if one[0] == fact.group and one[1] != fact.member]
+        others = [leader for leader in self._leading if leader[0] == fact.group and leader[1] != fact.member]
         self._leading[fact.group, fact.member] = fact.ballot
         return bool(others)
 

@@ -70,7 +70,7 @@ class Core(Invariant):
 
     def among(self, machines: str) -> list[str]:
         """The machines of the core among these, which are separated by spaces."""
-        return [one for one in machines.split() if one in self.machines]
+        return [machine for machine in machines.split() if machine in self.machines]
 
     def running(self, role: str) -> list[str]:
         """The machines of the core on which a role runs."""
@@ -82,13 +82,13 @@ class Core(Invariant):
 
     def has_racks(self, count: int) -> bool:
         """Whether chunk servers of the core run in at least ``count`` racks."""
-        return len({one.partition("/")[0] for one in self.running("pangu.chunkserver")}) >= count
+        return len({machine.partition("/")[0] for machine in self.running("pangu.chunkserver")}) >= count
 
     @property
     def is_healthy(self) -> bool:
         """Whether a majority of each replicated log runs in the core, with its disks; liveness requires this."""
-        quorums = [one for one in self.roles.values() if one.is_quorum]
-        have_majorities = all(2 * len(self.running(one.role)) > len(one.installed.split()) for one in quorums)
+        quorums = [role for role in self.roles.values() if role.is_quorum]
+        have_majorities = all(2 * len(self.running(role.role)) > len(role.installed.split()) for role in quorums)
         return have_majorities and not self._recoverable.why_not()
 
 

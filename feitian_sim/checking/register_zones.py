@@ -75,17 +75,17 @@ def _ranks(operations: Iterable[Operation]) -> tuple[dict[Operation, int], dict[
         if len(clients) == 1:
             # A client's own operations are in order, whatever the instant.
             meeting.sort(key=lambda event: (event[2].number, event[1]))
-        elif any(_follow(one, other) for one in meeting for other in meeting):
+        elif any(_follow(event, other) for event in meeting for other in meeting):
             return None
         for _, kind, operation in meeting:
             ranks[kind][operation] = len(ranks[0]) + len(ranks[1])
     return ranks
 
 
-def _follow(one: _Event, other: _Event) -> bool:
+def _follow(event: _Event, other: _Event) -> bool:
     """Whether at one instant a client's operation returns and its next one is called."""
-    ends, begins = one[1] == 1, other[1] == 0
-    return ends and begins and one[2].client == other[2].client and one[2].number < other[2].number
+    ends, begins = event[1] == 1, other[1] == 0
+    return ends and begins and event[2].client == other[2].client and event[2].number < other[2].number
 
 
 def first_failure(spans: Sequence[Span], initial: Hashable) -> Operation | None:

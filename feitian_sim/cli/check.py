@@ -119,7 +119,7 @@ def check_command(
         if not as_json:
             _print(results[-1], first, overrides)
     _finish(results, coverage, as_json)
-    return ExitCode.FAILED if any(one.failed for one in results) else ExitCode.DONE
+    return ExitCode.FAILED if any(checked.failed for checked in results) else ExitCode.DONE
 
 
 def _scenarios(paths: tuple[Path, ...]) -> list[Path]:
@@ -141,16 +141,16 @@ def _finish(results: list[_Checked], with_coverage: bool, as_json: bool) -> None
     for one in results:
         coverage.join(one.found.coverage)
     if as_json:
-        documents = [_document(one) for one in results]
+        documents = [_document(checked) for checked in results]
         whole = documents[0] if len(documents) == 1 else {"schema_version": 1, "checks": documents}
         print_json(whole | _coverage_document(coverage) if with_coverage else whole)
         return
     if with_coverage:
         _print_coverage(coverage)
     if len(results) > 1:
-        failed = ", ".join(str(one.arena.loaded.path) for one in results if one.failed)
+        failed = ", ".join(str(checked.arena.loaded.path) for checked in results if checked.failed)
         click.echo(
-            f"\n{len(results)} checks, {sum(one.found.seeds for one in results):,} seeds; failed: {failed or 'none'}"
+            f"\n{len(results)} checks, {sum(checked.found.seeds for checked in results):,} seeds; failed: {failed or 'none'}"
         )
 
 
@@ -218,26 +218,30 @@ def _print(checked: _Checked, first: int, overrides: tuple[str, ...]) -> None:
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
     path = arena.loaded.path
-    for one in kept:
-        shrunk = one.shrunk
-        click.echo(f"\nseed {one.finding.seed} violates {one.finding.label}: {one.finding.claim}")
+    for saved in kept:
+        shrunk = saved.shrunk
+        click.echo(f"\nseed {saved.finding.seed} violates {saved.finding.label}: {saved.finding.claim}")
         click.echo(f"  at {shrunk.finding.time_ns / 1e9:.6f} s: {shrunk.finding.text}")
         click.echo(f"  shrunk in {shrunk.runs} runs to {shrunk.faults} faults and {shrunk.operations} operations")
         for fault in shrunk.trial.faults[:_LINES]:
             click.echo(f"    fault: {json.dumps(fault)[:150]}")
         click.echo("  the last events:")
-        for line in one.facts[-_LINES:]:
+        for line in saved.facts[-_LINES:]:
             click.echo(f"    {line[:150]}")
-        again = "" if one.replays else "   (but this run does NOT violate it)"
-        click.echo(f"  replay it: feitian run {one.path}{again}")
-    rest = [finding for finding in found.failed if all(finding.seed != one.finding.seed for one in kept)]
-    command = shlex.join(["feitian", "check", str(path), *(word for one in overrides for word in ("--set", one))])
+        again = "" if saved.replays else "   (but this run does NOT violate it)"
+        click.echo(f"  replay it: feitian run {saved.path}{again}")
+    rest = [finding for finding in found.failed if all(finding.seed != saved.finding.seed for saved in kept)]
+    command = shlex.join(
+        ["feitian", "check", str(path), *(word for override in overrides for word in ("--set", override))]
+    )
     for finding in rest[:5]:
         click.echo(f"seed {finding.seed} violates {finding.label} at {finding.time_ns / 1e9:.3f} s: {finding.text}")
         click.echo(f"  replay it: {command} --profile {arena.profile} --seed {finding.seed} --seeds 1")
     if found.failed:
         failed = [finding.invariant for finding in found.failed]
-        if slow := [one.id for one in known_invariants() if one.when == "liveness" and one.id in failed]:
+        if slow := [
+            invariant.id for invariant in known_invariants() if invariant.when == "liveness" and invariant.id in failed
+        ]:
             click.echo(f"note: if {', '.join(slow)} held with a longer check.converge, recovery was slow and not stalled")
     if arena.note:
         click.echo(f"note: {arena.note}")
@@ -268,10 +272,10 @@ def _document(checked: _Checked) -> dict[str, Any]:
     from feitian_sim.experiments.results.manifest import total_digest
 
     arena, found, kept, leaks = checked.arena, checked.found, checked.kept, checked.leaks
-    paths = {one.finding.seed: (str(one.path), one) for one in kept}
+    paths = {saved.finding.seed: (str(saved.path), saved) for saved in kept}
     failed = []
     for finding in found.failed:
-        path, one = paths.get(finding.seed, ("", None))
+        path, saved = paths.get(finding.seed, ("", None))
         row = {
             "seed": finding.seed,
             "invariant": finding.invariant,
@@ -279,9 +283,9 @@ def _document(checked: _Checked) -> dict[str, Any]:
             "time_s": finding.time_ns / 1e9,
             "text": finding.text,
         }
-        if one is not None:
-            row |= {"scenario": path, "faults": one.shrunk.faults, "operations": one.shrunk.operations}
-            row |= {"replays": one.replays}
+        if saved is not None:
+            row |= {"scenario": path, "faults": saved.shrunk.faults, "operations": saved.shrunk.operations}
+            row |= {"replays": saved.replays}
         failed.append(row)
     return {
         "schema_version": 1,

@@ -204,7 +204,10 @@ def _document(comparison: Comparison, done: Compared | None) -> dict[str, Any]:
         "scenario": swept.name,
         "seed": swept.seed,
         "digest": swept.digest,
-        "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in swept.failed],
+        "failed": [
+            {"axes": dict(failed_run.point.values), "run": failed_run.run, "reason": failed_run.reason}
+            for failed_run in swept.failed
+        ],
         "broken": [
             {"axes": dict(failure.point.values), "run": failure.run, "expectation": failure.expectation}
             | ({"expected": True} if failure.declared else {})

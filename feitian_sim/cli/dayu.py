@@ -87,11 +87,11 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_j
         if warning.key.startswith("dayu"):
             click.echo(f"warning: {warning}", err=True)
     if as_json:
-        rows = [_planned_document(one) for one in rollouts]
+        rows = [_planned_document(rollout) for rollout in rollouts]
         print_json({"schema_version": 1, "scenario": loaded.scenario.name, "rollouts": rows})
         return
-    for one in rollouts:
-        _print_plan(one)
+    for rollout in rollouts:
+        _print_plan(rollout)
     alarm = " and Shennong has no alarm about them" if loaded.scenario.shennong is not None else ""
     asked = ", and the operator says so" if config.ask else ""
     click.echo(f"A gate opens when the processes before it have run for their time{alarm}{asked}.")

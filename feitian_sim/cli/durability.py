@@ -89,7 +89,7 @@ def _print(document: dict[str, Any], directory: Path) -> None:
     variants = document["variants"]
     for first in range(0, len(variants), _SIDE_BY_SIDE):
         some = variants[first : first + _SIDE_BY_SIDE]
-        columns = ("", *(one["label"] for one in some))
+        columns = ("", *(variant["label"] for variant in some))
         print_table(columns, table_rows({**document, "variants": some}), right=tuple(range(1, len(columns))))
     if "incidents_seen" in variants[0]["methods"]["plain"]:
         horizon = quantity(variants[0]["horizon_s"], "s").replace("1 year", "a year", variants[0]["horizon_s"] < 3.2e7)
@@ -108,7 +108,7 @@ def _exit_code(document: dict[str, Any], as_json: bool) -> ExitCode:
     if as_json:
         for line in remarks(document):
             click.echo(line, err=True)
-    answered = [one["method"] is not None for one in document["variants"]]
+    answered = [variant["method"] is not None for variant in document["variants"]]
     if not any(answered):
         return ExitCode.REFUSED
     if document["failed"] or not all(answered):

@@ -53,11 +53,11 @@ def place_command(
     found, failed = placed(file, overrides, axes, seed, folders)
     for warning in ineffective_axes(axes):
         click.echo(f"warning: {warning}", err=True)
-    for one in failed:
-        click.echo(f"failed: {one.label}: {one.reason}", err=True)
+    for failure in failed:
+        click.echo(f"failed: {failure.label}: {failure.reason}", err=True)
     if as_json:
-        policies = [_document(one) for one in found]
-        failures = [{"policy": one.label, "reason": one.reason} for one in failed]
+        policies = [_document(variant) for variant in found]
+        failures = [{"policy": failure.label, "reason": failure.reason} for failure in failed]
         print_json({"schema_version": 1, "scenario": str(file), "policies": policies, "failed": failures})
     else:
         _print(found)
@@ -155,11 +155,11 @@ def _moved(movement: Movement) -> str:
 
 def _five(spread: Spread) -> str:
     shown = (spread.minimum, spread.p10, spread.p50, spread.p90, spread.maximum)
-    return " ".join(f"{100 * one:.3g}" for one in shown) + " %"
+    return " ".join(f"{100 * share:.3g}" for share in shown) + " %"
 
 
 def _three(spread: Spread) -> str:
-    return " ".join(f"{100 * one:.3g}" for one in (spread.minimum, spread.p50, spread.maximum)) + " %"
+    return " ".join(f"{100 * share:.3g}" for share in (spread.minimum, spread.p50, spread.maximum)) + " %"
 
 
 def _width(width: tuple[float, int, int]) -> str:
@@ -180,7 +180,7 @@ def _short(value: float) -> float:
     return float(f"{value:.4g}")
 
 
-def _document(one: Placed) -> dict[str, Any]:
+def _document(variant: Placed) -> dict[str, Any]:
     from dataclasses import asdict
 
-    return {"policy": one.label, **asdict(one.survey), "warnings": list(one.warnings)}
+    return {"policy": variant.label, **asdict(variant.survey), "warnings": list(variant.warnings)}

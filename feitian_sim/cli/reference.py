@@ -67,7 +67,9 @@ def _policies() -> list[tuple[str, ...]]:
     # Placement policies are the most requested; the others are prefixed with their kind.
     called = {key: "" if key == "pangu.placement" else key.rpartition(".")[2].replace("_", " ") + ": " for key in CHOICES}
     return [
-        (called[key] + name, _first_line(one.__doc__)) for key, table in CHOICES.items() for name, one in table.items()
+        (called[key] + name, _first_line(policy.__doc__))
+        for key, table in CHOICES.items()
+        for name, policy in table.items()
     ]
 
 

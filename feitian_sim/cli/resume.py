@@ -36,7 +36,7 @@ def resume_command(
     from feitian_sim.experiments.studies.status import status_of
     from feitian_sim.experiments.studies.sweep import stopped_in
 
-    left = [one for one in directories if len(directories) == 1 or status_of(one).state != "finished"]
+    left = [folder for folder in directories if len(directories) == 1 or status_of(folder).state != "finished"]
     one_for_json(left, as_json)
     if not left:
         click.echo(f"all {len(directories)} are finished")

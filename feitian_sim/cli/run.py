@@ -86,8 +86,10 @@ def _dropping(file: Path, overrides: tuple[str, ...], data: Path | None) -> list
     from feitian_sim.scenario import load
 
     scenario = load(file, overrides=overrides, data=[data] if data is not None else []).scenario
-    loads = [f"load[{at}]" for at, one in enumerate(scenario.load) if hasattr(one, "on_bad_row")]
-    faults = [f"faults[{at}].trace" for at, one in enumerate(scenario.faults) if getattr(one, "trace", None) is not None]
+    loads = [f"load[{at}]" for at, workload in enumerate(scenario.load) if hasattr(workload, "on_bad_row")]
+    faults = [
+        f"faults[{at}].trace" for at, fault in enumerate(scenario.faults) if getattr(fault, "trace", None) is not None
+    ]
     return [f"{key}.on_bad_row=drop" for key in (*loads, *faults)]
 
 

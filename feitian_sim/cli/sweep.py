@@ -179,7 +179,7 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
             ("points", str(len(points))),
             ("runs", str(sum(loaded.scenario.runs for loaded in all_loaded))),
             ("processor time for each process", quantity(total_s / jobs, "s")),
-            ("memory at once", quantity(max(one.memory_bytes for one in found) * jobs, "bytes")),
+            ("memory at once", quantity(max(prediction.memory_bytes for prediction in found) * jobs, "bytes")),
         ],
     )
     return ExitCode.DONE
@@ -200,7 +200,10 @@ def _document(done: Swept) -> dict[str, Any]:
             {"axes": dict(point.values), "run": record.run, "digest": record.digest, "metrics": record.metrics}
             for point, record in done.records
         ],
-        "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in done.failed],
+        "failed": [
+            {"axes": dict(failed_run.point.values), "run": failed_run.run, "reason": failed_run.reason}
+            for failed_run in done.failed
+        ],
         "expectations": [
             {"axes": dict(point.values), **expectation_row(verdict)}
             for point, verdicts in verdicts_of(done.study, done.found).items()

@@ -155,15 +155,15 @@ class DayuConfig(StrictModel):
 
     def packages(self, modules: Iterable[str]) -> tuple[PackageConfig, ...]:
         """The releases of these modules in the database, the initial ones first."""
-        given = {(one.module, one.version): one for one in self.releases}
+        given = {(release.module, release.version): release for release in self.releases}
         first = {(module, self.version): PackageConfig(module=module, version=self.version) for module in modules}
         return tuple((first | given).values())
 
     @model_validator(mode="after")
     def _each_release_once(self) -> DayuConfig:
         seen = set()
-        for place, one in enumerate(self.releases):
-            if (one.module, one.version) in seen:
-                raise ValueError(f"releases[{place}]: {one.module} {one.version} is there twice")
-            seen.add((one.module, one.version))
+        for place, release in enumerate(self.releases):
+            if (release.module, release.version) in seen:
+                raise ValueError(f"releases[{place}]: {release.module} {release.version} is there twice")
+            seen.add((release.module, release.version))
         return self

@@ -145,7 +145,7 @@ class Controller:
 
         def heard(states: dict[str, ProcessState]) -> None:
             if self._is_at(rollout, place):
-                old = [one for one in batch.machines if self._database.wanted(one, role.name) != batch.version]
+                old = [server for server in batch.machines if self._database.wanted(server, role.name) != batch.version]
                 old.sort(key=lambda machine: (states[machine].serves, states[machine].leads))
                 if rollout.verified_role != role.name and not rollout.back_because:
                     old.sort(key=lambda machine: states[machine] is _SILENT or not database.is_in_service(machine))
@@ -260,7 +260,7 @@ class Controller:
         def heard(states: dict[str, ProcessState]) -> None:
             if self._is_over:
                 return
-            serving = sum(states[one].serves for one in role.machines if one != machine)
+            serving = sum(states[server].serves for server in role.machines if server != machine)
             is_stopped = not states[machine].serves and states[machine] is not _SILENT
             if serving >= role.quorum or is_stopped:
                 self._install(machine, name)

@@ -257,7 +257,10 @@ class Database:
         rollout = self.rollout
         assert rollout is not None, "there is a rollout"
         role = rollout.batch.role
-        return all(one in self.away or self.is_off(one) or role not in self.lacking(one) for one in rollout.ordered)
+        return all(
+            machine in self.away or self.is_off(machine) or role not in self.lacking(machine)
+            for machine in rollout.ordered
+        )
 
     def is_off(self, machine: str) -> bool:
         """Whether a machine has not joined yet, or has left."""
@@ -394,8 +397,8 @@ class Database:
         role = self.role(command.role)
         if command.leaving not in role.machines:
             return "it has left"
-        machines = tuple([command.joining if one == command.leaving else one for one in role.machines])
-        self.roles = tuple([replace(one, machines=machines) if one is role else one for one in self.roles])
+        machines = tuple([command.joining if machine == command.leaving else machine for machine in role.machines])
+        self.roles = tuple([replace(other, machines=machines) if other is role else other for other in self.roles])
         self._wanted.pop((command.leaving, role.name), None)
         self._installed.pop((command.leaving, role.name), None)
         self._lacks_no_more(command.leaving, role.name)
@@ -426,7 +429,7 @@ class Database:
             self._lacking[machine] = (*self.lacking(machine), role)
 
     def _lacks_no_more(self, machine: str, role: str) -> None:
-        others = tuple([one for one in self.lacking(machine) if one != role])
+        others = tuple([name for name in self.lacking(machine) if name != role])
         if others:
             self._lacking[machine] = others
         else:

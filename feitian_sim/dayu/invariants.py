@@ -84,7 +84,7 @@ class VersionsAreInstalled(Invariant):
     def processes(self, modules: Any) -> list[Process]:
         """The processes of these modules that Dayu deploys and that have ever run, on machines that answer."""
         deployed = [(machine, name) for name in self.roles if _module(name) in modules for machine in self.machines(name)]
-        return [one for one in deployed if one in self.running and not self.is_excused(one[0])]
+        return [process for process in deployed if process in self.running and not self.is_excused(process[0])]
 
     def machines(self, role: str) -> list[str]:
         """The machines on which Dayu deploys a role."""
@@ -157,7 +157,7 @@ class VersionsAreInstalled(Invariant):
 
     @on("hardware.machine_switched_off")
     def _removed(self, now_ns: int, fact: hardware_facts.MachineSwitchedOff) -> None:
-        for process in [one for one in self.running if one[0] == fact.machine]:
+        for process in [key for key in self.running if key[0] == fact.machine]:
             del self.running[process]
             self.stopped.pop(process, None)
 
@@ -314,10 +314,18 @@ class NeedsAreThere(Invariant):
             oldest = _numbers(need.oldest)
             if (need.module, need.version) == (module, fact.version):
                 self.evaluated += 1
-                old = [one for one in installed.processes((need.other,)) if _numbers(installed.version(one)) < oldest]
+                old = [
+                    process
+                    for process in installed.processes((need.other,))
+                    if _numbers(installed.version(process)) < oldest
+                ]
             elif need.other == module and _numbers(fact.version) < oldest:
                 self.evaluated += 1
-                old = [one for one in installed.processes((need.module,)) if installed.version(one) == need.version]
+                old = [
+                    process
+                    for process in installed.processes((need.module,))
+                    if installed.version(process) == need.version
+                ]
             else:
                 continue
             if old:
@@ -348,7 +356,7 @@ class RolloutsLeaveOneVersion(Invariant):
 
     @on("dayu.rollout_begun")
     def _new(self, now_ns: int, fact: facts.RolloutBegun) -> None:
-        self._begun[fact.rollout] = dict(one.split() for one in fact.versions.split(", ") if one)
+        self._begun[fact.rollout] = dict(entry.split() for entry in fact.versions.split(", ") if entry)
 
     @on("dayu.rollout_ended")
     def _over(self, now_ns: int, fact: facts.RolloutEnded) -> None:
@@ -419,7 +427,11 @@ class RolloutsEnd(Invariant):
         if self._waits is None:
             self.broken(now_ns, f"the rollout of {fact.start_ns} ns has not ended, and nobody knows what it waits for")
         machines = self._installed.machines(self._waits.role)
-        healthy = [one for one in machines if one in self._core and (one, self._waits.role) in self._installed.running]
+        healthy = [
+            server
+            for server in machines
+            if server in self._core and (server, self._waits.role) in self._installed.running
+        ]
         if len(healthy) > _quorum(self._installed.roles[self._waits.role]):
             self.broken(now_ns, f"{self._waits.role} waits for a majority, and {' '.join(healthy)} are healthy")
 

@@ -204,9 +204,14 @@ class DayuMaster:
         if database.revision < wanted.since:
             self._waiting.append(call)
             return
-        role = next((one for one in database.roles if one.name == wanted.role), None)
+        role = next((candidate for candidate in database.roles if candidate.name == wanted.role), None)
         machines = role.machines if role is not None else ()
-        found = tuple([(one, "" if one in database.out else database.installed(one, wanted.role)) for one in machines])
+        found = tuple(
+            [
+                (machine, "" if machine in database.out else database.installed(machine, wanted.role))
+                for machine in machines
+            ]
+        )
         call.reply(RoleMachines(database.revision, found))
 
 

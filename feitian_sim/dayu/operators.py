@@ -81,13 +81,17 @@ class PlatformOperators:
         members = [TcpAddress.parse(address).machine for _, address in nuwa.configured] if nuwa is not None else []
         if nuwa is None or machine not in members:
             return ""
-        begun = [one for one in servers if one not in members]
+        begun = [server for server in servers if server not in members]
         if begun:
             return begun[0]
-        racks = [one.partition("/")[0] for one in members if one != machine]
-        able = [one for one in self._context.datacenter.machines if one.up and one.disks and one.name not in avoided]
-        free = [one for one in able if one.name not in members]
-        found = next((one for one in free if one.rack_name not in racks), free[0] if free else None)
+        racks = [member.partition("/")[0] for member in members if member != machine]
+        able = [
+            candidate
+            for candidate in self._context.datacenter.machines
+            if candidate.up and candidate.disks and candidate.name not in avoided
+        ]
+        free = [candidate for candidate in able if candidate.name not in members]
+        found = next((candidate for candidate in free if candidate.rack_name not in racks), free[0] if free else None)
         if found is None:
             return ""
         nuwa.newcomer(found).release = None

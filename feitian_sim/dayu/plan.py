@@ -106,14 +106,14 @@ def rollout_plan(
     ``installed``: the versions before; ``roles``: all of the platform, in the order in which the subsystems are built.
     Raises :class:`PlanRefused`.
     """
-    known = {(one.module, one.version): one for one in packages}
+    known = {(package.module, package.version): package for package in packages}
     modules = tuple(dict.fromkeys(role.module for role in roles))
     for module, version in versions.items():
         if module not in modules:
             text = f"there is no module {module}: the scenario has {', '.join(modules)}"
             raise PlanRefused(("versions", module), text)
         if (module, version) not in known:
-            there = ", ".join(one.version for one in packages if one.module == module)
+            there = ", ".join(package.version for package in packages if package.module == module)
             text = f"no release {version} of {module} is in the database; there is {there}"
             raise PlanRefused(("versions", module), text)
     goal = {**installed, **versions}
@@ -128,7 +128,12 @@ def rollout_plan(
         for module in ordered
         for batch in (
             package_batch(module, versions[module], roles),
-            *(one for role in roles if role.module == module for one in role_batches(role, versions[module], care, busy)),
+            *(
+                role_batch
+                for role in roles
+                if role.module == module
+                for role_batch in role_batches(role, versions[module], care, busy)
+            ),
         )
     )
 
@@ -161,7 +166,10 @@ def in_order(
 ) -> list[str]:
     """Modules after those that their releases need, otherwise as given; Dayu itself first. Raises PlanRefused."""
     first = sorted(modules, key=lambda module: module != OWN)
-    graph = {module: [one for one in known[module, versions[module]].needs if one in versions] for module in first}
+    graph = {
+        module: [dependency for dependency in known[module, versions[module]].needs if dependency in versions]
+        for module in first
+    }
     try:
         TopologicalSorter(graph).prepare()
     except CycleError as circle:
@@ -171,7 +179,9 @@ def in_order(
     # As given, as far as the needs allow.
     ordered: list[str] = []
     while len(ordered) < len(first):
-        ordered.append(next(one for one in first if one not in ordered and set(graph[one]) <= set(ordered)))
+        ordered.append(
+            next(candidate for candidate in first if candidate not in ordered and set(graph[candidate]) <= set(ordered))
+        )
     return ordered
 
 

@@ -35,7 +35,7 @@ class Turns:
             most = self._most(role)
             if most is not None and len(having) >= most:
                 return
-            is_free = most is None or all(rack_of(one) == rack_of(machine) for one in having)
+            is_free = most is None or all(rack_of(holder) == rack_of(machine) for holder in having)
             # A nested call may have started this machine meanwhile.
             if is_free and machine in waiting:
                 having[machine] = None

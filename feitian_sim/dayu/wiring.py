@@ -80,7 +80,7 @@ class DayuCell:
             operators=partial(PlatformOperators, context),
         )
         self.masters = context.servers(
-            MASTER_ROLE, lambda machine, number: DayuMaster(parts, machine, number), leads=lambda one: one.leads
+            MASTER_ROLE, lambda machine, number: DayuMaster(parts, machine, number), leads=lambda master: master.leads
         )
         self._files = PackageFiles(context.datacenter, context.machines(SOURCE_ROLE)[0])
         self._source = context.servers(SOURCE_ROLE, self._new_source)[0]
@@ -97,7 +97,9 @@ class DayuCell:
         self.nodes = [NodeDaemon(node_parts, machine) for machine in context.machines(NODE_ROLE)]
         for node in self.nodes:
             context.host(node.process.daemon)
-        for process in [self._source] + [one.process for one in self.masters] + [one.process for one in self.nodes]:
+        for process in (
+            [self._source] + [master.process for master in self.masters] + [daemon.process for daemon in self.nodes]
+        ):
             # Dayu's processes are preinstalled, also on bare machines.
             process.daemon.release = Release(OWN, config.version)
         context.roster = lambda endpoint: DatabaseRoster(endpoint, tuple(addresses.values()))
@@ -119,7 +121,7 @@ class DayuCell:
     def packages(self) -> dict[tuple[str, str], PackageConfig]:
         """Releases by module and version, the initial ones included."""
         packages = self._config.packages(role.module for role in self.roles)
-        return {(one.module, one.version): one for one in packages}
+        return {(package.module, package.version): package for package in packages}
 
     def _new_source(self, machine: Machine, _: int) -> ServerProcess:
         """The package source: the process that has all packages from the start."""
@@ -198,7 +200,7 @@ class DayuCell:
         machine = self._context.datacenter.client_machines[0]
         owner = self._sim.owner("dayu.operator")
         endpoint = self._context.kuafu.endpoint(owner, machine, OPERATOR_PORT, self._context.identities.operator())
-        return DayuClient(endpoint, [one.process.address for one in self.masters])
+        return DayuClient(endpoint, [master.process.address for master in self.masters])
 
 
 def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:

@@ -36,7 +36,7 @@ class NetworkReset(Fault):
 
     def _crosses(self, context: FaultContext, link: str) -> Callable[[Station, Station], bool]:
         network = context.datacenter.network
-        return lambda one, other: network.crosses(one, other, link)
+        return lambda station, other: network.crosses(station, other, link)
 
 
 class NetworkHalfOpen(Fault):
@@ -61,8 +61,8 @@ class NetworkHalfOpen(Fault):
         """A machine without connections has none to forget."""
         machine = context.datacenter.machine(target)
 
-        def over(one: Station, other: Station) -> bool:
-            return (one is machine and self._is_peer(other)) or (other is machine and self._is_peer(one))
+        def over(station: Station, other: Station) -> bool:
+            return (station is machine and self._is_peer(other)) or (other is machine and self._is_peer(station))
 
         keepers = context.datacenter.network.keepers
         return "" if any(keeper.has_connections(over) for keeper in keepers) else "no connection is open to forget"

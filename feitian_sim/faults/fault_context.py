@@ -63,7 +63,7 @@ class FaultContext:
     def process(self, name: str) -> Daemon | None:
         """The process called ``name`` (:func:`.cluster_names.process_name`), whether it runs or not."""
         role, _, machine = name.partition("@")
-        return next((one for one in self.daemons if one.role == role and one.machine.name == machine), None)
+        return next((daemon for daemon in self.daemons if daemon.role == role and daemon.machine.name == machine), None)
 
     def leader(self, role: str) -> str | None:
         """The machine of the leader of ``role``; of a role that elects none, the first process of it that runs."""

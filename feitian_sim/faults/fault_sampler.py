@@ -123,7 +123,7 @@ class FaultSampler:
 
     def machine(self) -> str:
         """A machine of the platform, mostly one of a group."""
-        groups = [one for role in self.targets.groups for one in self.targets.roles[role]]
+        groups = [member for role in self.targets.groups for member in self.targets.roles[role]]
         return str(self.of(groups if groups and self.chance(0.7) else self.targets.servers))
 
     def process(self) -> Line:

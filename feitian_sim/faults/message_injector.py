@@ -112,18 +112,18 @@ class FaultyMessages:
 
     def fate(self, source: Station, target: Station, path: tuple[int, ...]) -> MessageFault | None:
         """See :class:`feitian_sim.hardware.message_faults.MessageInjector`."""
-        one, other = source.name, target.name
-        key = one, other
+        sender, other = source.name, target.name
+        key = sender, other
         number = self._numbers.get(key, 0)
         self._numbers[key] = number + 1
         effects: list[Effect] = []
         if self._strikes and not self._strikes.keys().isdisjoint(path):
-            effects = self._drawn(f"{one}>{other}", number, path)
+            effects = self._drawn(f"{sender}>{other}", number, path)
         elif not self._named:
             return None
-        named = self._named.pop((one, other, number), None)
+        named = self._named.pop((sender, other, number), None)
         if named is not None:
-            self._tell_named(named, f"{one}>{other}#{number}")
+            self._tell_named(named, f"{sender}>{other}#{number}")
             effects += named
         if not effects:
             return None
@@ -132,7 +132,7 @@ class FaultyMessages:
         corrupt = not lost and "corrupt" in kinds
         copies = [e.delay_ns for e in effects if e.effect == "duplicate"] if not lost and not corrupt else []
         if self._sim.facts.wants(Deviation):
-            self._tell(one, other, number, effects, "lose" if lost else "corrupt" if corrupt else "duplicate")
+            self._tell(sender, other, number, effects, "lose" if lost else "corrupt" if corrupt else "duplicate")
         delay_ns = sum(effect.delay_ns for effect in effects if effect.effect == "delay")
         return MessageFault(lost, corrupt, delay_ns, tuple(copies))
 

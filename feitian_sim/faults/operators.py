@@ -69,7 +69,9 @@ class OperatorRollingRestart(ProcessFault):
     def absorbs(self, context: FaultContext, target: str) -> str:
         """If no process runs, there is none to restart."""
         processes = [context.process(name) for name in target.split(",")]
-        return "" if any(one is not None and one.alive for one in processes) else "no process of the role runs"
+        return (
+            "" if any(process is not None and process.alive for process in processes) else "no process of the role runs"
+        )
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Follow the plan; at the end, start what is still down and do no more."""

@@ -104,7 +104,7 @@ class NetworkPartition(Fault):
         role = self.target.leader if self.target is not None else None
         if role is not None and self.split == "majority" and len(names) == 1:
             # The leader with as many members of its group as still form a minority.
-            others = [one for one in where.roles.get(role, {}) if one != names[0]]
+            others = [member for member in where.roles.get(role, {}) if member != names[0]]
             drawn = sorted(stream.permutation(len(others)).tolist()[: max(0, len(others) // 2 - 1)])
             return (",".join((names[0], *(others[position] for position in drawn))),)
         count = 1 if self.split == "one" else max(1, (len(names) - 1) // 2)
@@ -165,10 +165,10 @@ def _sight(context: FaultContext, target: str, *, is_ring: bool) -> dict[Station
     ]
     if is_ring:
         (ring,) = sides
-        return {one: [ring[number - 1], ring[(number + 1) % len(ring)]] for number, one in enumerate(ring)}
+        return {station: [ring[number - 1], ring[(number + 1) % len(ring)]] for number, station in enumerate(ring)}
     left, middle, right = sides
     return {
-        **{one: [*left, *middle] for one in left},
-        **{one: [*left, *middle, *right] for one in middle},
-        **{one: [*right, *middle] for one in right},
+        **{station: [*left, *middle] for station in left},
+        **{station: [*left, *middle, *right] for station in middle},
+        **{station: [*right, *middle] for station in right},
     }

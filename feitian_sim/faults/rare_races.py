@@ -24,7 +24,7 @@ def unwatched(draw: FaultSampler) -> list[Line]:
     Commands to start and to stop workers are retried until a Tubo is back, and then arrive in any order.
     """
     tubos, share = draw.targets.roles[TUBOS], draw.of((0.3, 0.6, 1.0))
-    machines = [one for one in tubos if draw.chance(share)] or [draw.of(tubos)]
+    machines = [tubo for tubo in tubos if draw.chance(share)] or [draw.of(tubos)]
     machine, when = draw.of(machines), draw.when(5 * draw.targets.patience_ms, 3 * draw.targets.patience_ms, hasty=False)
     at_us, lasts_us = (int(when[key].removesuffix("us")) for key in ("at", "duration"))
     is_cut_off = draw.chance(0.3)

@@ -251,14 +251,14 @@ def _narrow(draw: FaultSampler) -> Line:
 
 
 def _one_message(draw: FaultSampler) -> Line:
-    one = draw.machine()
+    machine = draw.machine()
     # Mostly between two members of a group, which exchange the most messages.
     fellows = [
-        name for role in draw.targets.groups if one in draw.targets.roles[role] for name in draw.targets.roles[role]
+        name for role in draw.targets.groups if machine in draw.targets.roles[role] for name in draw.targets.roles[role]
     ]
     others = fellows if len(set(fellows)) > 1 and draw.chance(0.6) else (*draw.targets.servers, *draw.targets.clients)
-    other = draw.of([name for name in others if name != one])
-    source, target = (one, other) if draw.chance(0.5) else (other, one)
+    other = draw.of([name for name in others if name != machine])
+    source, target = (machine, other) if draw.chance(0.5) else (other, machine)
     line: Line = {"kind": "network-message", "source": source, "target": target, "number": draw.message_number()}
     line |= {"effect": draw.of(("lose", "delay", "duplicate", "corrupt")), "until": draw.until}
     if line["effect"] in ("delay", "duplicate"):
@@ -376,7 +376,7 @@ class Profile:
 
 PROFILES: Mapping[str, Profile] = MappingProxyType(
     {
-        "swarm": Profile({one: 0.1 if one in _RARE else 0.22 for one in FAMILIES if one not in _AIMED}, 3),
+        "swarm": Profile({family: 0.1 if family in _RARE else 0.22 for family in FAMILIES if family not in _AIMED}, 3),
         "crash-heavy": Profile(dict.fromkeys(_PROCESSES, 0.95) | {"dark-rack": 0.05, "leak": 0.05}, 8),
         "network": Profile(dict.fromkeys(_NETWORK, 0.4) | dict.fromkeys(("narrow", "one-message", "switch"), 0.15), 4),
         "disks": Profile(dict.fromkeys(_DISKS, 0.7) | dict.fromkeys(("astray", "stale", "full"), 0.3), 4),
@@ -475,7 +475,7 @@ def draw_losses(targets: FaultTargets, stream: Stream, until_ns: int, disks_lost
     A lost machine is replaced by an empty one within the phase. A failed disk is replaced then, or never.
     """
     draw = FaultSampler(stream, targets, until_ns)
-    members = {one for role in targets.groups for one in targets.roles[role]}
+    members = {member for role in targets.groups for member in targets.roles[role]}
     lines: list[Line] = []
     for machine in dict.fromkeys(draw.machine() for _ in range(disks_lost) if draw.chance(0.9)):
         kind, when = draw.of(("machine-loss", *(_DISK_LOSSES if machine in members else ("disk-fail",)))), draw.when(1500)
@@ -511,14 +511,18 @@ def draw_core(
     outside: dict[str, None] = {}
     for role in targets.groups:
         members = targets.roles[role]
-        most = _most_down(len(members), down_of) - sum(one in outside for one in members)
+        most = _most_down(len(members), down_of) - sum(member in outside for member in members)
         count = stream.integer(max(0, most) + 1)
         for place in stream.permutation(len(members)).tolist()[:count]:
-            left = {one.partition("/")[0] for one in targets.servers if one not in outside and one != members[place]}
+            left = {
+                server.partition("/")[0]
+                for server in targets.servers
+                if server not in outside and server != members[place]
+            }
             if len(left) >= targets.racks_needed and len(outside) != max_outside:
                 outside[members[place]] = None
     lines: list[Line] = []
     for machine in outside:
         lines.append(_broken_for_good(stream, machine, after_ns, patience_ns))
-    core = tuple(one for one in (*targets.servers, *clients) if one not in outside)
+    core = tuple(name for name in (*targets.servers, *clients) if name not in outside)
     return lines, core

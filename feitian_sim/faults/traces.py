@@ -135,7 +135,7 @@ def _nothing_strikes(
     dropped: Mapping[str, int],
 ) -> str:
     """The message when no row is injected, with its remedy; ``struck``: rows for another window or a longer run."""
-    reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda one: (-one[1], one[0]))]
+    reasons = [f"{count} {reason}" for reason, count in sorted(dropped.items(), key=lambda entry: (-entry[1], entry[0]))]
     more = f", and {len(reasons) - _SHOWN} more reasons" if len(reasons) > _SHOWN else ""
     why = f"{', '.join(reasons[:_SHOWN])}{more}"
     said = f"none of its {sum(dropped.values())} rows strikes in this run ({why or 'there are no rows'})"

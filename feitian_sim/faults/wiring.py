@@ -55,8 +55,8 @@ def install(
         # Draws are keyed by kind and number within the kind, so that a fault of another kind moves none of them.
         key = fault.name or (kind if of_kind[kind] == 1 else f"{kind}#{of_kind[kind]}")
         installed.append(InstalledFault(context, fault, kind, fault.name or f"f{position}-{kind}", key))
-    for one in installed:
-        one.start(data_dirs, base_dir, duration_ns)
+    for scheduled in installed:
+        scheduled.start(data_dirs, base_dir, duration_ns)
     return installed
 
 

@@ -61,7 +61,11 @@ class MachineHost:
         found: list[Process | None] = []
         for app in self.table.live:
             found += app.workers.values() if kind is WorkerProcess else (app.master,)
-        return [(one.unit.vector[1], one.owner) for one in found if one and one.owner is not None and one.owner.alive]
+        return [
+            (process.unit.vector[1], process.owner)
+            for process in found
+            if process and process.owner is not None and process.owner.alive
+        ]
 
     @property
     def daemons(self) -> tuple[Daemon, ...]:

@@ -399,7 +399,7 @@ class Demand:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return per_item(128, sum(1 + len(one.preferences) for one in self.changes))
+        return per_item(128, sum(1 + len(change.preferences) for change in self.changes))
 
 
 @record

@@ -15,24 +15,24 @@ def shortages(context: MasterContext) -> Iterator[UnitsWanted]:
     """All requests that wait, each with the reason."""
     known: dict[tuple[bool, str, Vector, int, tuple[int, ...]], tuple[str, bool]] = {}
     masters = _held_by_masters(context)
-    for one in context.scheduler.standing().waiting():
-        key = (one.unit == 0, one.group, one.vector, one.room, one.avoid)
+    for request in context.scheduler.standing().waiting():
+        key = (request.unit == 0, request.group, request.vector, request.room, request.avoid)
         if key not in known:
-            known[key] = _why(context, one, masters)
-        yield UnitsWanted(one.app, one.unit, one.wanted, one.since_ns, *known[key])
+            known[key] = _why(context, request, masters)
+        yield UnitsWanted(request.app, request.unit, request.wanted, request.since_ns, *known[key])
 
 
-def _why(context: MasterContext, one: Waiting, masters: str) -> tuple[str, bool]:
+def _why(context: MasterContext, request: Waiting, masters: str) -> tuple[str, bool]:
     """The reason, and whether it persists even if other applications end."""
-    asked = amounts(context, one.vector) + (" for its master" if one.unit == 0 else "")
+    asked = amounts(context, request.vector) + (" for its master" if request.unit == 0 else "")
     usable = [machine for machine in context.machines if machine.standing == "up" and not machine.disabled]
-    usable = [machine for machine in usable if machine.index not in one.avoid]
-    if not any(fits(one.vector, machine.capacity) for machine in usable):
+    usable = [machine for machine in usable if machine.index not in request.avoid]
+    if not any(fits(request.vector, machine.capacity) for machine in usable):
         return f"{asked}, which no machine has that is up and may be used", True
-    if one.room == 0:
-        has_any = any(context.scheduler.groups[one.group].used)
+    if request.room == 0:
+        has_any = any(context.scheduler.groups[request.group].used)
         more = "no more than it has" if has_any else "nothing: see fuxi.schedule.groups"
-        return f"{asked}, and quota group {one.group} may have {more}", not has_any
+        return f"{asked}, and quota group {request.group} may have {more}", not has_any
     down = sum([machine.standing != "up" for machine in context.machines])
     lost = f"; {down} of {len(context.machines)} machines cannot be used" if down else ""
     return f"{asked}, which no machine has free{lost}{masters}", False

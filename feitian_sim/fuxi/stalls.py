@@ -40,7 +40,7 @@ def stalled(tables: Tables) -> Iterator[Stalled]:
         by_reason: dict[str, list[float]] = {}
         for since_s, why in found:
             by_reason.setdefault(why, []).append(since_s)
-        for why, since in sorted(by_reason.items(), key=lambda one: (-len(one[1]), one[0])):
+        for why, since in sorted(by_reason.items(), key=lambda entry: (-len(entry[1]), entry[0])):
             name = what if len(since) > 1 else what[:-1]
             yield Stalled("fuxi", name, len(since), round(max(since) * SECOND), why)
     drains = rows(tables.columns("run.unfinished"), ends_as="fuxi.machine_drained")

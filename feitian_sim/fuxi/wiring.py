@@ -103,10 +103,16 @@ class FuxiCell:
     def _tell_status(self) -> None:
         term, config = self.active_master.term, self.config
         known = term.core.context.machines if term is not None else ()
-        up = " ".join([one.name for one in known if one.standing == "up"])
+        up = " ".join([machine.name for machine in known if machine.standing == "up"])
         self._sim.emit(WorkersStatus(TUBO_ROLE, MASTER_ROLE, up, config.heartbeat.every, config.heartbeat.timeout))
-        disabled = " ".join([one.name for one in known if one.why == "marks" or self._is_ill_by_launches(one)])
-        drained = " ".join([one.name for one in known if one.drained])
+        disabled = " ".join(
+            [
+                disabled_machine.name
+                for disabled_machine in known
+                if disabled_machine.why == "marks" or self._is_ill_by_launches(disabled_machine)
+            ]
+        )
+        drained = " ".join([drained_machine.name for drained_machine in known if drained_machine.drained])
         self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain + config.grace))
 
     def _is_ill_by_launches(self, machine: MachineState) -> bool:

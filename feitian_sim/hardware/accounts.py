@@ -163,7 +163,7 @@ class MachineAccount:
 
     def _meet(self, owner: Owner) -> ProcessAccount:
         whole = owner.whole or owner
-        found = self.process(next((one.role for one in self._machine.daemons if one.is_life(whole)), ""))
+        found = self.process(next((daemon.role for daemon in self._machine.daemons if daemon.is_life(whole)), ""))
         if owner.alive:
             self._owners[owner] = found
             owner.on_death(partial(self._owners.pop, owner, None))

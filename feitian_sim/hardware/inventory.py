@@ -130,12 +130,12 @@ def inventory_of(
 
 def _from_list(machines_per_rack: int, listed: Sequence[ListedMachine]) -> Inventory:
     numbers: dict[str, int] = {}
-    of = [numbers.setdefault(one.kind, len(numbers)) for one in listed]
-    first = {one.kind: one.machine for one in reversed(listed)}
+    of = [numbers.setdefault(row.kind, len(numbers)) for row in listed]
+    first = {earlier_row.kind: earlier_row.machine for earlier_row in reversed(listed)}
     kinds = tuple(Kind(name, first[name], of.count(number)) for name, number in numbers.items())
     filled = range(0, len(of), machines_per_rack)
     racks = tuple((1, tuple((number, 1) for number in of[start : start + machines_per_rack])) for start in filled)
-    return Inventory(kinds, racks, tuple(one.label for one in listed))
+    return Inventory(kinds, racks, tuple(labelled_row.label for labelled_row in listed))
 
 
 def problem_of_kinds(kinds: Sequence[MachineKind], racks: int, machines_per_rack: int) -> str:

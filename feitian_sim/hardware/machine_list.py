@@ -149,7 +149,7 @@ def _machine(said: dict[str, Any], columns: Container[str]) -> MachineConfig:
     try:
         machine = MachineConfig.model_validate(said)
     except ValidationError as error:
-        raise ValueError("\n".join(_in_words(one, columns) for one in error.errors())) from None
+        raise ValueError("\n".join(_in_words(detail, columns) for detail in error.errors())) from None
     # Machines without GPUs are of one kind, whatever model they would have.
     return machine if machine.gpus else machine.model_copy(update={"gpus": None, "gpu": None})
 

@@ -95,6 +95,6 @@ class Memory:
                 found += [(held_bytes, daemon.role, owner) for held_bytes, owner in children]
                 own_bytes = daemon.memory_bytes - sum(held_bytes for held_bytes, _ in children)
                 found.append((own_bytes, daemon.role, daemon.owner))
-        held_bytes, role, owner = max(found, key=lambda one: one[0])
+        held_bytes, role, owner = max(found, key=lambda candidate: candidate[0])
         self._machine.sim.emit(OutOfMemory(self._machine.name, role, held_bytes))
         self._machine.fail_stop(owner)

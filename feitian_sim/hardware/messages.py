@@ -389,12 +389,14 @@ class Messenger:
         """
         now_ns, inlet = self._sim.now, self._inlets[station.index]
         late, inlet.late = inlet.late or (), None
-        waiting = [(now_ns, one) for one in late if one.through_ns > now_ns]
-        waiting += [(there_ns, one) for there_ns, _, one in sorted(inlet.coming)]
+        waiting = [(now_ns, late_message) for late_message in late if late_message.through_ns > now_ns]
+        waiting += [(there_ns, incoming) for there_ns, _, incoming in sorted(inlet.coming)]
         inlet.clear(now_ns)
         for other in self._inlets.values() if gain_ns else ():
-            sent = [(there_ns, one) for there_ns, _, one in sorted(other.coming) if one.pair.source is station]
-            waiting += [(there_ns - gain_ns, one) for there_ns, one in sent]
+            sent = [
+                (there_ns, outgoing) for there_ns, _, outgoing in sorted(other.coming) if outgoing.pair.source is station
+            ]
+            waiting += [(there_ns - gain_ns, sent_message) for there_ns, sent_message in sent]
         for there_ns, old in waiting:
             if old.deliver is not _nothing:
                 new = old.replaced(old.card_ns, min(old.take_ns, take_ns) if old.pair.target is station else old.take_ns)

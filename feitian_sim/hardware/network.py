@@ -221,11 +221,11 @@ class Network:
                     LinkCrossed(links.names[link], flow.size_bytes, flow.start_ns, links.nominal_bytes_per_s(link))
                 )
 
-    def distance(self, one: Station, other: Station) -> int:
+    def distance(self, station: Station, other: Station) -> int:
         """0 within a machine, 1 within a rack, 2 between racks."""
-        if one.index == other.index:
+        if station.index == other.index:
             return 0
-        return 1 if one.rack == other.rack else 2
+        return 1 if station.rack == other.rack else 2
 
     def reachable(self, source: Station, target: Station) -> bool:
         """Whether both are up and a message could get from one to the other now."""
@@ -270,8 +270,8 @@ class Network:
         back = self.topology.route(target.index, source.index)
         return any(self.links.is_degraded(link) for link in (*there, *back)) or not self._both_ways(source, target)
 
-    def _both_ways(self, one: Station, other: Station) -> bool:
-        return self.connected(one, other) and self.connected(other, one)
+    def _both_ways(self, station: Station, other: Station) -> bool:
+        return self.connected(station, other) and self.connected(other, station)
 
     def message_latency_ns(self, source: Station, target: Station, size_bytes: int) -> int:
         """Latency of a message on idle NICs, without jitter."""
@@ -345,7 +345,7 @@ class Network:
 
     def limit_sight(self, sees: Mapping[Station, Sequence[Station]]) -> int:
         """Let each machine of ``sees`` reach, of these machines, only those given. Returns a token for :meth:`heal`."""
-        seen = {one.index: {other.index for other in (one, *others)} for one, others in sees.items()}
+        seen = {station.index: {other.index for other in (station, *others)} for station, others in sees.items()}
         return self._cut(lambda source, target: source in seen and target in seen and target not in seen[source])
 
     def _cut(self, cuts: Callable[[int, int], bool]) -> int:
@@ -370,17 +370,17 @@ class Network:
         if not clogged:
             self.messenger.release()
 
-    def clogged(self, one: Station, other: Station) -> bool:
+    def clogged(self, station: Station, other: Station) -> bool:
         """Whether a clogged link holds messages between the two, in either direction."""
         if not self.links.any_clogged:
             return False
         route = self.topology.route
-        here, there = one.index, other.index
+        here, there = station.index, other.index
         return self.links.is_clogged(route(here, there)) or self.links.is_clogged(route(there, here))
 
-    def crosses(self, one: Station, other: Station, name: str) -> bool:
+    def crosses(self, station: Station, other: Station, name: str) -> bool:
         """Whether messages between the two cross the link of that name. Raises :class:`NoSuchLink`."""
-        return not set(self.links_of(name)).isdisjoint(self.topology.route(one.index, other.index))
+        return not set(self.links_of(name)).isdisjoint(self.topology.route(station.index, other.index))
 
     def links_of(self, name: str) -> Sequence[int]:
         """Both directions of a link. Raises :class:`NoSuchLink`."""
@@ -410,8 +410,8 @@ class Network:
     def _way(self, stops: Sequence[Station], number: int) -> tuple[int, ...]:
         """The links from stop to stop for the flow of that number."""
         way: tuple[int, ...] = ()
-        for one, other in pairwise(stops):
-            way += self.topology.route(one.index, other.index, number)
+        for station, other in pairwise(stops):
+            way += self.topology.route(station.index, other.index, number)
         return way
 
     def _all_connected(self, stops: Sequence[Station]) -> bool:
@@ -420,10 +420,10 @@ class Network:
                 return False
         if not self._partitions and not self.links.any_degraded:
             return True
-        return all(self._moves(one, other) for one, other in pairwise(stops))
+        return all(self._moves(station, other) for station, other in pairwise(stops))
 
-    def _moves(self, one: Station, other: Station) -> bool:
-        return self._both_ways(one, other) and not self.clogged(one, other)
+    def _moves(self, station: Station, other: Station) -> bool:
+        return self._both_ways(station, other) and not self.clogged(station, other)
 
     def _tell(self) -> None:
         self._look()

@@ -58,10 +58,10 @@ def _is_compiled() -> bool:
     sources = [Path(str(module.__file__)) for module in (incremental_rates, max_min, flow_arrays)]
     changed = max(source.stat().st_mtime for source in sources)
     kept = list(sources[0].parent.glob(f"__pycache__/{sources[0].stem}.update-*.nbi"))
-    stale = [one for one in kept if one.stat().st_mtime <= changed]
-    for one in stale:
+    stale = [cache_file for cache_file in kept if cache_file.stat().st_mtime <= changed]
+    for stale_file in stale:
         with suppress(OSError):  # Another process may have deleted it, or the directory is read-only.
-            one.unlink()
+            stale_file.unlink()
     return len(stale) < len(kept)
 
 

@@ -85,8 +85,8 @@ class Topology:
         import networkx as nx  # A tenth of all imports, so only where a graph is asked for.
 
         graph: nx.DiGraph[str] = nx.DiGraph()
-        for link, (one, other, rate) in self._ends.items():
-            graph.add_edge(one, other, link=link, capacity=rate)
+        for link, (source, other, rate) in self._ends.items():
+            graph.add_edge(source, other, link=link, capacity=rate)
         return graph
 
     @property
@@ -109,16 +109,16 @@ class Topology:
         return () if first == last else self._fabric.between(first, last, -1 - first, -1 - last, flow)
 
     def _join(
-        self, name: str, one: str, other: str, rate: float, link_class: str, pair: str | None = None
+        self, name: str, lower: str, other: str, rate: float, link_class: str, pair: str | None = None
     ) -> tuple[int, int]:
         """Add a bidirectional link, up from ``lower`` to ``other`` and down; faults call it ``pair``."""
         up = self._links.add(f"{name}/up", rate, link_class)
         down = self._links.add(f"{name}/down", rate, link_class)
         self.pairs.setdefault(pair or name, []).extend((up, down))
-        for end in (one, other):
+        for end in (lower, other):
             if end.endswith("switch"):
                 self.switches.setdefault(end, []).extend((up, down))
-        self._ends[up], self._ends[down] = (one, other, rate), (other, one, rate)
+        self._ends[up], self._ends[down] = (lower, other, rate), (other, lower, rate)
         return up, down
 
 

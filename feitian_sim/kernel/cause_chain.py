@@ -46,7 +46,7 @@ class CauseChains:
         self._causes = causes
         self._loads = loads
         calls = causes.calls
-        self._callers, self._sent, self._ended = (_column(one) for one in (calls.callers, calls.sent, calls.ended))
+        self._callers, self._sent, self._ended = (_column(steps) for steps in (calls.callers, calls.sent, calls.ended))
         # The calls by the step of their answer and by that of their arrival, for bisection.
         self._by_answer, self._by_arrival = _sorted(self._ended), _sorted(_column(calls.arrived))
 

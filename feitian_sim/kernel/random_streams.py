@@ -159,7 +159,7 @@ class Stream:
 
 
 def _few_uniforms(raw: npt.NDArray[np.uint64]) -> list[float]:
-    return [((one >> 11) + 0.5) * _SPACING for one in raw.tolist()]
+    return [((word >> 11) + 0.5) * _SPACING for word in raw.tolist()]
 
 
 def _to_uniform(raw: npt.NDArray[np.uint64]) -> FloatArray:

@@ -42,10 +42,10 @@ class Connection:
         #: Whether the handshake has succeeded.
         self.open = False
         self._nonce = nonce
-        one, two = kuafu.end_class(kuafu, self, first, second), kuafu.end_class(kuafu, self, second, first)
-        one.other, two.other = two, one
+        opener, two = kuafu.end_class(kuafu, self, first, second), kuafu.end_class(kuafu, self, second, first)
+        opener.other, two.other = two, opener
         #: The end that opened the connection, and the other.
-        self.ends = (one, two)
+        self.ends = (opener, two)
 
     @property
     def nonce(self) -> bytes:

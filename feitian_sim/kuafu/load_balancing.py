@@ -23,13 +23,13 @@ class Balancer:
 
     def choose(self, addresses: Sequence[str], shunned: Sequence[str] = ()) -> str:
         """Choose one of ``addresses``, which must not be empty; one in ``shunned`` only if there is no other."""
-        candidates = [one for one in addresses if one not in shunned] or list(addresses)
+        candidates = [address for address in addresses if address not in shunned] or list(addresses)
         if self._policy == "least-outstanding":
-            least = min(self.outstanding.get(one, 0) for one in candidates)
-            candidates = [one for one in candidates if self.outstanding.get(one, 0) == least]
+            least = min(self.outstanding.get(address, 0) for address in candidates)
+            candidates = [address for address in candidates if self.outstanding.get(address, 0) == least]
         elif self._policy == "local-first":
-            nearest = min(self._distance(one) for one in candidates)
-            candidates = [one for one in candidates if self._distance(one) == nearest]
+            nearest = min(self._distance(address) for address in candidates)
+            candidates = [address for address in candidates if self._distance(address) == nearest]
         self._turn += 1
         return candidates[self._turn % len(candidates)]
 

@@ -158,9 +158,9 @@ class Proxy:
             self._send_syn(end, tries)
             return
         self._kuafu.opened(end.connection)
-        for one in (end.other, end):
-            one.ready = True
-            one.send_waiting()
+        for side in (end.other, end):
+            side.ready = True
+            side.send_waiting()
 
     def _syn_lost(self, end: ConnectionEnd, tries: int) -> None:
         pause_ns = self._kuafu.config.retransmit << tries

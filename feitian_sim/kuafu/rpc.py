@@ -285,25 +285,27 @@ class Kuafu:
     @staticmethod
     def _calls(near: Proxy, far: Proxy) -> Iterator[PendingCall]:
         """The pending calls from one proxy's processes to another's."""
-        for endpoint in [one for one in near.endpoints.values() if one.calls]:
+        for endpoint in [source for source in near.endpoints.values() if source.calls]:
             yield from [pending for pending in endpoint.calls.values() if pending.proxy is far]
 
     # Faults that break connections
 
     def has_connections(self, over: Callable[[Station, Station], bool]) -> bool:
         """See :class:`feitian_sim.hardware.network.Keeper`."""
-        return any(over(one.ends[0].machine, one.ends[1].machine) for one in self._present)
+        return any(over(connection.ends[0].machine, connection.ends[1].machine) for connection in self._present)
 
     def break_connections(self, over: Callable[[Station, Station], bool]) -> int:
         """See :class:`feitian_sim.hardware.network.Keeper`."""
-        found = [one for one in self._present if over(one.ends[0].machine, one.ends[1].machine)]
+        found = [candidate for candidate in self._present if over(candidate.ends[0].machine, candidate.ends[1].machine)]
         for connection in found:
             self.abort(connection, "reset")
         return len(found)
 
     def forget_connections(self, machine: Station, peers: Callable[[Station], bool]) -> int:
         """See :class:`feitian_sim.hardware.network.Keeper`."""
-        ends = [end for one in self._present for end in one.ends if end.machine is machine and peers(end.peer)]
+        ends = [
+            end for candidate in self._present for end in candidate.ends if end.machine is machine and peers(end.peer)
+        ]
         for end in ends:
             connection = end.connection
             connection.forgotten_by, connection.plain = end, False
@@ -349,9 +351,9 @@ class Kuafu:
         self._fail_calls(end.near, end.far, "reset", until_ns)
 
     def _review(self, _: Machine | None) -> None:
-        self.callers = {number: one for number, one in sorted(self.callers.items()) if one.calls}
+        self.callers = {number: endpoint for number, endpoint in sorted(self.callers.items()) if endpoint.calls}
         callers = list(self.callers.values())
-        self.keepalive.review(call for one in callers for call in list(one.calls.values()))
+        self.keepalive.review(call for endpoint in callers for call in list(endpoint.calls.values()))
 
     def _sample(self) -> None:
         if self.sim.facts.wants(Connections):

@@ -105,7 +105,7 @@ class Resolver:
     @property
     def followed(self) -> dict[str, tuple[str, ...]]:
         """The known addresses of each service that processes of the machine use."""
-        return {service: one.addresses for service, one in self._services.items()}
+        return {service: entry.addresses for service, entry in self._services.items()}
 
     def use(self, client: NuwaClient) -> None:
         """Use another session, which is open, from now on."""

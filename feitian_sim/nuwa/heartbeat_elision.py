@@ -145,8 +145,8 @@ class HeartbeatElision:
         members = [self._servers[number] for number, _ in leader.servers]
         near = sum(
             1
-            for one in members
-            if one is leader or (one.alive and not one.is_paused and self._clean(one.machine, leader.machine))
+            for member in members
+            if member is leader or (member.alive and not member.is_paused and self._clean(member.machine, leader.machine))
         )
         return 2 * near > len(members)
 

@@ -107,7 +107,13 @@ class MemberChanges:
     def _spare(self) -> Machine | None:
         """A working machine that never had a server, in a rack without one if possible."""
         racks = {server.machine.rack_name for server in self._cell.servers if server.machine.name not in self._given_up}
-        free = [one for name, one in self._machines.items() if name not in self._taken and one.up and one.disks]
+        free = [
+            machine
+            for name, machine in self._machines.items()
+            if name not in self._taken and machine.up and machine.disks
+        ]
         return min(
-            (one for one in free if not one.disks[-1].failed), key=lambda one: one.rack_name in racks, default=None
+            (machine for machine in free if not machine.disks[-1].failed),
+            key=lambda machine: machine.rack_name in racks,
+            default=None,
         )

@@ -69,7 +69,7 @@ class OrderedDelivery:
             self.heard += 1
             self._tell(self._early.pop(self.heard))
             late = [say for notices, say, _ in self._held if notices <= self.heard]
-            self._held = [one for one in self._held if one[0] > self.heard]
+            self._held = [entry for entry in self._held if entry[0] > self.heard]
             if not self._held:
                 self._rest()
             for say in late:

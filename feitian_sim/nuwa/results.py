@@ -63,7 +63,7 @@ class Answer:
         if isinstance(value, bytes):
             return 128 + len(value)
         if isinstance(value, tuple):
-            return 128 + sum(len(str(one)) + 8 for one in value)
+            return 128 + sum(len(str(item)) + 8 for item in value)
         return 192
 
 

@@ -145,12 +145,12 @@ class NuwaState:
         trial = NuwaState(self._limit)
         trial.zxid = self.zxid
         trial.tree.nodes, trial.sessions = OverlayDict(self.tree.nodes), OverlayDict(self.sessions)
-        answers = [trial._one(one, trial.sessions[session.number], command.at_ns) for one in change.changes]
+        answers = [trial._one(part, trial.sessions[session.number], command.at_ns) for part in change.changes]
         wrong = next((answer for answer in answers if not answer.ok), None)
         if wrong is not None:
             return wrong
-        for one in change.changes:
-            self._one(one, session, command.at_ns)
+        for part in change.changes:
+            self._one(part, session, command.at_ns)
         return Answer(self.zxid, tuple(answer.value for answer in answers))
 
     def _one(self, change: Create | Put | Delete, session: Session, at_ns: int) -> Answer:

@@ -45,7 +45,7 @@ def _said(change: Change) -> tuple[str, str, str, int, bool, bool]:
         case Delete():
             return "delete", change.path, "", change.version, False, False
         case Multi():
-            texts = (" ".join(map(str, _said(one))) for one in change.changes)
+            texts = (" ".join(map(str, _said(part))) for part in change.changes)
             return "multi", "", ";".join(texts), -1, False, False
 
 

@@ -147,7 +147,7 @@ class OperationsEnd(Promises):
         is_replaced = nuwa is not None and "dayu.node" in core.roles and machine in nuwa.installed.split()
         servers = nuwa.placed.split() if nuwa is not None and is_replaced else []
         has_packages = core.can_lead("dayu.source") or not (is_replaced or operation.action == "add")
-        return has_packages and all(one in core.machines for one in (machine, *servers))
+        return has_packages and all(name in core.machines for name in (machine, *servers))
 
     def _to_join(self, machine: str) -> tuple[str, int]:
         """What blocks an addition (empty if nothing), and its grace period."""
@@ -176,8 +176,8 @@ class OperationsEnd(Promises):
 
     def _has_place(self) -> bool:
         """Whether the servers that stay in the core have room, in as many racks as a chunk or a stripe can need."""
-        staying = [one for one in self.core.running(_CHUNK_SERVER) if self._of(one).action in ("", "add")]
-        return len({one.partition("/")[0] for one in staying if not self._full.get(one)}) >= self._width
+        staying = [machine for machine in self.core.running(_CHUNK_SERVER) if self._of(machine).action in ("", "add")]
+        return len({machine.partition("/")[0] for machine in staying if not self._full.get(machine)}) >= self._width
 
     @on("pangu.chunk_told")
     def _told(self, now_ns: int, fact: pangu_facts.ChunkTold) -> None:

@@ -28,7 +28,7 @@ class Maintenance:
         owner, credential = self._sim.owner(f"load.{self.name}.operator"), context.identities.operator()
         operator = context.kuafu.endpoint(owner, context.client_machine(0), context.ports(1), credential)
         self._vacate = partial(context.cells.vacating[self.config.role], operator)
-        self._daemons = [one for one in context.cells.daemons if one.role == self.config.role]
+        self._daemons = [daemon for daemon in context.cells.daemons if daemon.role == self.config.role]
         self._leader = context.cells.leaders.get(self.config.role, lambda: None)
         self._draws = context.stream(self.name, "operator", "choice")
 
@@ -51,7 +51,7 @@ class Maintenance:
     def _drawn(self) -> Daemon:
         """A random process of the role. If the role has a leader, that is chosen half of the time."""
         any_one, leader = self._draws.choice(self._daemons), self._leader() if self._draws.integer(2) else None
-        return next((one for one in self._daemons if one.machine.name == leader), any_one)
+        return next((daemon for daemon in self._daemons if daemon.machine.name == leader), any_one)
 
     def _maintain(self, daemon: Daemon) -> Steps:
         self._sim.trace(VacatingBegan, daemon.role, daemon.machine.name)

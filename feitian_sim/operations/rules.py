@@ -56,8 +56,13 @@ def absent_at_start(found: Sequence[Order]) -> tuple[str, ...]:
 def added_later(operations: Sequence[Operation], where: Places) -> tuple[str, ...]:
     """Machines that are or may be absent at the start: the candidates of a ``machine-add``."""
     found = [
-        Order("", one.at, _ACTIONS[str(getattr(one, "kind", ""))], candidates(one.target, one.unit, where))
-        for one in operations
+        Order(
+            "",
+            operation.at,
+            _ACTIONS[str(getattr(operation, "kind", ""))],
+            candidates(operation.target, operation.unit, where),
+        )
+        for operation in operations
     ]
     return absent_at_start(sorted(found, key=lambda order: order.at_ns))
 
@@ -92,14 +97,18 @@ def racks_left(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that accept replicas when all drains have started, in any order."""
-    return _without([one for one in operations if getattr(one, "kind", "") != "machine-add"], cluster, roles)
+    return _without(
+        [operation for operation in operations if getattr(operation, "kind", "") != "machine-add"], cluster, roles
+    )
 
 
 def machines_at_first(
     operations: Sequence[Operation], cluster: ClusterConfig, roles: Mapping[str, Sequence[str]]
 ) -> tuple[int, int]:
     """Numbers of machines and racks that exist before any machine is added."""
-    return _without([one for one in operations if getattr(one, "kind", "") == "machine-add"], cluster, roles)
+    return _without(
+        [operation for operation in operations if getattr(operation, "kind", "") == "machine-add"], cluster, roles
+    )
 
 
 def _without(

@@ -318,7 +318,7 @@ class SurveyConfig(StrictModel):
 
     def failures(self, servers: int) -> tuple[int, ...]:
         """The bursts as numbers of servers, each once, without those larger than the cluster."""
-        counts = [one if isinstance(one, int) else max(1, round(one * servers)) for one in self.bursts]
+        counts = [burst if isinstance(burst, int) else max(1, round(burst * servers)) for burst in self.bursts]
         return tuple(dict.fromkeys(count for count in counts if count <= servers))
 
 

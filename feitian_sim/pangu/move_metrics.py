@@ -42,8 +42,8 @@ def servers_joining(tables: Tables) -> Measured:
     added = _latest(tables, "operations.ordered", "machine", action="add")
     off = _latest(tables, "hardware.machine_switched_off", "machine")
     joined, returned = (_latest(tables, kind, "server") for kind in ("pangu.joined", "pangu.server_returned"))
-    there = {one: max(joined.get(one, -1.0), returned.get(one, -1.0)) for one in added}
-    return float(sum(there[one] < off.get(one, np.inf) <= at_s for one, at_s in added.items()))
+    there = {machine: max(joined.get(machine, -1.0), returned.get(machine, -1.0)) for machine in added}
+    return float(sum(there[machine] < off.get(machine, np.inf) <= at_s for machine, at_s in added.items()))
 
 
 def drains_unfinished(tables: Tables) -> float:

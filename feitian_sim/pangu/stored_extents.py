@@ -92,7 +92,7 @@ class StoredExtents(Sequence[Extent]):
             return True
         if not isinstance(other, StoredExtents | tuple) or len(other) != self._count:
             return False
-        return all(one == another for one, another in zip(self, other, strict=True))
+        return all(extent == another for extent, another in zip(self, other, strict=True))
 
     __hash__ = None  # type: ignore[assignment]
 

@@ -39,7 +39,7 @@ def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[
     if all(extents == _by_rule(stripe, piece) for piece, extents in covered.items()):
         return dataset_extents(chunk, length_bytes)
     fields = [
-        [(one.writer, one.sequence, one.offset_bytes, one.length_bytes, one.value) for one in extents]
+        [(extent.writer, extent.sequence, extent.offset_bytes, extent.length_bytes, extent.value) for extent in extents]
         for extents in covered.values()
     ]
     return (Extent(_PARITY, chunk, 0, length_bytes, msgpack.packb(fields)),)
@@ -48,13 +48,15 @@ def parity_of(code: Redundancy, stripe: StripePlace, parity: int, data: Mapping[
 def decoded(code: Redundancy, stripe: StripePlace, piece: int, read: Mapping[int, Sequence[Extent]]) -> Extents:
     """The content of a piece, as decoding gives it from the content of other pieces."""
     garbage = (Extent(_GARBAGE, stripe.chunks[piece], 0, stripe.lengths[piece]),)
-    unread = mask_of(one for one, chunk in enumerate(stripe.chunks) if chunk != NONE and one not in read)
+    unread = mask_of(index for index, chunk in enumerate(stripe.chunks) if chunk != NONE and index not in read)
     if code.reads(piece, unread) is None:
         return garbage
-    data = {one: sealed_part(extents, stripe.lengths[one]) for one, extents in read.items() if one < code.data_count}
-    for parity in (one for one in read if one >= code.data_count):
+    data = {
+        index: sealed_part(extents, stripe.lengths[index]) for index, extents in read.items() if index < code.data_count
+    }
+    for parity in (index for index in read if index >= code.data_count):
         inputs = _inputs(code, stripe, parity, read[parity])
-        if inputs is None or any(data.setdefault(one, extents) != extents for one, extents in inputs.items()):
+        if inputs is None or any(data.setdefault(index, extents) != extents for index, extents in inputs.items()):
             return garbage
     return data[piece] if piece < code.data_count else parity_of(code, stripe, piece, data)
 
@@ -68,7 +70,7 @@ def _inputs(code: Redundancy, stripe: StripePlace, parity: int, extents: Sequenc
         return {piece: _by_rule(stripe, piece) for piece in covered}
     if extents[0].writer != _PARITY:
         return None
-    contents = (tuple(Extent(*fields) for fields in one) for one in msgpack.unpackb(extents[0].value))
+    contents = (tuple(Extent(*fields) for fields in packed) for packed in msgpack.unpackb(extents[0].value))
     return dict(zip(covered, contents, strict=True))
 
 

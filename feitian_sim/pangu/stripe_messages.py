@@ -46,9 +46,9 @@ class StripePlace:
         """As :meth:`.Redundancy.reads`, without the padding chunks of a short stripe; ``order`` may be partial."""
         if not order and NONE not in self.chunks:
             return code.reads(piece, missing)
-        zeros = [one for one, chunk in enumerate(self.chunks) if chunk == NONE]
+        zeros = [index for index, chunk in enumerate(self.chunks) if chunk == NONE]
         found = code.reads(piece, missing, list(dict.fromkeys((*zeros, *order, *range(code.width)))))
-        return None if found is None else tuple(one for one in found if one not in zeros)
+        return None if found is None else tuple(index for index in found if index not in zeros)
 
 
 @record

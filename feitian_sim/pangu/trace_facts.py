@@ -18,9 +18,9 @@ def content_of(extents: Iterable[Extent]) -> str:
     return " ".join(map(_text, extents))
 
 
-def _text(one: Extent) -> str:
-    value = f"={one.value.hex()}" if one.value else ""
-    return f"{one.writer}#{one.sequence}+{one.offset_bytes}:{one.length_bytes}{value}"
+def _text(extent: Extent) -> str:
+    value = f"={extent.value.hex()}" if extent.value else ""
+    return f"{extent.writer}#{extent.sequence}+{extent.offset_bytes}:{extent.length_bytes}{value}"
 
 
 @fact("pangu.lease_taken", canonical=False, detail=True)

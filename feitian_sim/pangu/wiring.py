@@ -130,8 +130,8 @@ class PanguCell:
         alive, retired, beat = "", "", config.heartbeat
         if core is not None:
             view, roster = core.context.view, core.context.state.roster
-            alive = " ".join([one.name for one in machines if view.alive[one.index]])
-            retired = " ".join([one.name for one in machines if roster.mode(one.index) == "retired"])
+            alive = " ".join([machine.name for machine in machines if view.alive[machine.index]])
+            retired = " ".join([machine.name for machine in machines if roster.mode(machine.index) == "retired"])
         self._sim.emit(WorkersStatus(CHUNK_SERVER_ROLE, MASTER_ROLE, alive, beat.every, beat.timeout, retired))
         self._sim.emit(DrainStatus(config.code.width if config.code else config.replicas, config.drain.linger))
 

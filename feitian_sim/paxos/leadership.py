@@ -155,18 +155,18 @@ class Leadership:
         values = tuple((value, size_bytes) for value, size_bytes, _ in batch)
         accepted = context.acceptor.accept(self.ballot, self._next_slot, values)
         assert accepted, "a leader that is bound to a ballot above its own"
-        one = Round(self._next_slot, values, tuple(ticket for _, _, ticket in batch), context.written)
-        self._next_slot = one.last + 1
-        self._rounds.begin(one)
-        self._send(one, context.others, now_ns)
+        round_ = Round(self._next_slot, values, tuple(ticket for _, _, ticket in batch), context.written)
+        self._next_slot = round_.last + 1
+        self._rounds.begin(round_)
+        self._send(round_, context.others, now_ns)
         self.announce_due_ns = None
         self._last_sent_ns = now_ns
         self.next_beat_ns = now_ns + context.config.heartbeat
 
-    def _send(self, one: Round, members: tuple[int, ...], now_ns: int) -> None:
+    def _send(self, round_: Round, members: tuple[int, ...], now_ns: int) -> None:
         context = self._context
-        one.sent_ns = now_ns
-        message = Accept(self.ballot, one.first, one.values, context.acceptor.log.chosen, now_ns)
+        round_.sent_ns = now_ns
+        message = Accept(self.ballot, round_.first, round_.values, context.acceptor.log.chosen, now_ns)
         for member in members:
             context.send(member, message)
 
@@ -203,9 +203,9 @@ class Leadership:
         self.established = True
         self._context.out.append(Elected(self.ballot))
 
-    def round_was_chosen(self, one: Round, members_before: tuple[int, ...], now_ns: int) -> None:
+    def round_was_chosen(self, round_: Round, members_before: tuple[int, ...], now_ns: int) -> None:
         """A round has been applied. ``members_before``: the members that chose it."""
-        if one.first != self._barrier:
+        if round_.first != self._barrier:
             return
         context = self._context
         self._barrier = 0
@@ -237,12 +237,12 @@ class Leadership:
         self.send_heartbeats(context.others, now_ns)
         if not self._campaign.is_won:
             self._campaign.ask_again()
-        for one in self._rounds:
+        for round_ in self._rounds:
             # Exponential backoff: otherwise copies of slow messages would fill the network until nothing gets through.
-            if now_ns - one.sent_ns >= context.config.retry << min(one.resent, _MOST_DOUBLINGS):
-                one.resent += 1
-                missing = tuple(member for member in context.others if not one.accepted >> member & 1)
-                self._send(one, missing, now_ns)
+            if now_ns - round_.sent_ns >= context.config.retry << min(round_.resent, _MOST_DOUBLINGS):
+                round_.resent += 1
+                missing = tuple(member for member in context.others if not round_.accepted >> member & 1)
+                self._send(round_, missing, now_ns)
 
     def announce_chosen(self, now_ns: int) -> None:
         """Notify the others soon of the chosen slots, unless a round in progress will do so."""
@@ -299,7 +299,7 @@ class Leadership:
 
     def end(self) -> None:
         """The leadership has ended: waiting proposals and reads get no result here."""
-        lost = [ticket for one in self._rounds.clear() for ticket in one.tickets]
+        lost = [ticket for round_ in self._rounds.clear() for ticket in round_.tickets]
         lost += [ticket for _, _, ticket in self._queue]
         lost += self.reads.clear()
         self._queue.clear()

@@ -31,7 +31,9 @@ class LeaderLease:
 
     def quorum_sent_ns(self, members: tuple[int, ...], now_ns: int) -> int:
         """The latest time such that a quorum has answered messages sent then or later."""
-        heard = sorted((now_ns if one == self._me else self._sent_ns.get(one, _NEVER) for one in members), reverse=True)
+        heard = sorted(
+            (now_ns if member == self._me else self._sent_ns.get(member, _NEVER) for member in members), reverse=True
+        )
         return heard[quorum_of(members) - 1]
 
     def until_ns(self, members: tuple[int, ...], now_ns: int) -> int:

@@ -372,15 +372,15 @@ class Replica:
         leadership = role.leadership
         assert leadership is not None, "only a leader chooses"
         any_chosen = False
-        while (one := leadership.take_chosen()) is not None:
+        while (round_ := leadership.take_chosen()) is not None:
             any_chosen = True
             members = context.members
-            assert one.first == context.acceptor.log.chosen + 1, "rounds are chosen out of order"
-            for slot, ticket in enumerate(one.tickets, one.first):
+            assert round_.first == context.acceptor.log.chosen + 1, "rounds are chosen out of order"
+            for slot, ticket in enumerate(round_.tickets, round_.first):
                 self._learner.choose_next(ticket)
                 if slot == leadership.own_noop:
                     leadership.establish()
-            leadership.round_was_chosen(one, members, now_ns)
+            leadership.round_was_chosen(round_, members, now_ns)
             if not context.is_member:
                 # The leader has removed itself. This heartbeat informs the others, which may elect another leader.
                 leadership.beat(now_ns)

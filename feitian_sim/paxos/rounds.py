@@ -52,17 +52,17 @@ class Rounds:
 
     def accepted(self, member: int, first: int, last: int) -> None:
         """A member has accepted the slots ``first`` to ``last``, durably."""
-        for one in self._open:
-            if first <= one.first and one.last <= last:
-                one.accepted |= 1 << member
+        for round_ in self._open:
+            if first <= round_.first and round_.last <= last:
+                round_.accepted |= 1 << member
 
     def own_durable(self) -> None:
         """Count the leader's own vote for the rounds whose records are durable."""
         context = self._context
-        for one in self._open:
-            if one.record > context.durable:
+        for round_ in self._open:
+            if round_.record > context.durable:
                 break
-            one.accepted |= 1 << context.me
+            round_.accepted |= 1 << context.me
 
     def take_chosen(self) -> Round | None:
         """Remove and return the first round if a quorum of the members has accepted it."""

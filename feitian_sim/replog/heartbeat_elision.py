@@ -43,11 +43,11 @@ class HeartbeatElision:
     @property
     def numbers(self) -> tuple[int, ...]:
         """The members that would receive the elided heartbeats."""
-        return tuple(one.me for one in self._listeners)
+        return tuple(listener.me for listener in self._listeners)
 
-    def reaches(self, one: ReplicatedLog | None) -> bool:
+    def reaches(self, member: ReplicatedLog | None) -> bool:
         """Whether a member would receive the elided heartbeats."""
-        return one in self._listeners
+        return member in self._listeners
 
     def begin(self, leader: ReplicatedLog) -> bool:
         """Elide heartbeats from now on if none can be missed. Returns whether it does."""
@@ -59,10 +59,10 @@ class HeartbeatElision:
         listeners = self._listeners_of(leader)
         if listeners is None:
             return False
-        numbers = tuple(one.me for one in listeners)
+        numbers = tuple(listener.me for listener in listeners)
         if not leader.replica.is_idle(numbers) or len(numbers) <= len(leader.replica.members) // 2:
             return False
-        if any(not one.follows(leader) for one in listeners if one is not leader):
+        if any(not listener.follows(leader) for listener in listeners if listener is not leader):
             return False
         self._listeners = listeners
         self._group.eliding += 1
@@ -74,7 +74,7 @@ class HeartbeatElision:
     def is_still_valid(self, leader: ReplicatedLog) -> bool:
         """Whether elision may continue after a change in the data centre."""
         return self._listeners_of(leader) == self._listeners and all(
-            one is leader or one.follows(leader) for one in self._listeners
+            listener is leader or listener.follows(leader) for listener in self._listeners
         )
 
     def _listeners_of(self, leader: ReplicatedLog) -> tuple[ReplicatedLog, ...] | None:
@@ -83,21 +83,21 @@ class HeartbeatElision:
         if leader.is_paused:
             return None
         for number in leader.replica.members:
-            one = self._group.running.get(number)
-            if one is None or not one.machine.up:
+            member = self._group.running.get(number)
+            if member is None or not member.machine.up:
                 continue
-            if not one.machine.clock.is_true:
+            if not member.machine.clock.is_true:
                 # If a clock is wrong, the time at which its member would have received a heartbeat is unknown.
                 return None
-            if one is leader:
-                found.append(one)
+            if member is leader:
+                found.append(member)
                 continue
-            here, there = leader.machine, one.machine
+            here, there = leader.machine, member.machine
             reachable = self._network.reachable(here, there), self._network.reachable(there, here)
-            if one.is_paused:
+            if member.is_paused:
                 return None
             if all(reachable) and not self._network.impaired(here, there):
-                found.append(one)
+                found.append(member)
             elif any(reachable):
                 return None
         return tuple(found)

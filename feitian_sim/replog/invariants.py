@@ -326,7 +326,9 @@ class PromisedBeforeUsed(KnowsMembers):
         self.evaluated += 1
         promised = self._promised.get(ballot, {})
         # The proposer may know any of the memberships as the latest.
-        is_won = any(2 * len(one.intersection(promised)) > len(one) for one in self.memberships[fact.group].values())
+        is_won = any(
+            2 * len(members.intersection(promised)) > len(members) for members in self.memberships[fact.group].values()
+        )
         if not is_won and not self._founds(ballot):
             self.broken(
                 now_ns,

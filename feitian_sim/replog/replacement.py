@@ -29,7 +29,7 @@ def next_members(
     if not has_learned:
         return None, "the newcomer learns the log"
     if joining is None or joining in members:
-        wanted, waits_for = [one for one in members if one != leaving], "the old member leaves"
+        wanted, waits_for = [member for member in members if member != leaving], "the old member leaves"
     else:
         wanted, waits_for = sorted((*members, joining)), "the newcomer becomes a member"
     if not is_held_by(tuple(wanted)):

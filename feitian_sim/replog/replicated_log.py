@@ -475,9 +475,9 @@ class ReplicatedLog:
             self._arm_answer_timer()
             return
         if self.config.elide and self.replica.is_leader and self._elision.begin(self):
-            for one in self._group.running.values():
-                if one is self or one.follows(self):
-                    one.stop_timer()
+            for member in self._group.running.values():
+                if member is self or member.follows(self):
+                    member.stop_timer()
             return
         due_ns = self.replica.next_wake_ns
         if due_ns is None or (self._group.eliding and self._leader_elides()):
@@ -559,9 +559,9 @@ class ReplicatedLog:
         number = self.replica.leader
         return self._group.running.get(number) if number is not None else None
 
-    def elides_for(self, one: ReplicatedLog) -> bool:
+    def elides_for(self, member: ReplicatedLog) -> bool:
         """Whether this leader elides heartbeats that the other member would receive."""
-        return self._elision.is_active and self._elision.reaches(one)
+        return self._elision.is_active and self._elision.reaches(member)
 
     def _resume_leader_heartbeats(self, sender: int = -1) -> None:
         """Resume the leader's heartbeats before handling a message from a ``sender`` that they do not reach.
@@ -606,8 +606,8 @@ class ReplicatedLog:
         )
 
     def _review_group(self) -> None:
-        for one in list(self._group.running.values()):
-            one._review()
+        for member in list(self._group.running.values()):
+            member._review()
 
     def _resume_heartbeats(self) -> None:
         """Send heartbeats from now on. Each follower gets the time of the last elided one."""
@@ -616,8 +616,8 @@ class ReplicatedLog:
         if self.replica.is_leader:
             self._count_elided_heartbeats()
         sent_ns = self._elision.last_elided_ns(self._clock.monotonic_ns)
-        for one in self._elision.end():
-            if sent_ns >= 0 and one is not self and one._owner.alive and one.replica.leader == self.me:
-                one.replica.assume_heard(sent_ns)
-            if one._owner.alive:
-                one._arm()
+        for member in self._elision.end():
+            if sent_ns >= 0 and member is not self and member._owner.alive and member.replica.leader == self.me:
+                member.replica.assume_heard(sent_ns)
+            if member._owner.alive:
+                member._arm()

@@ -89,7 +89,7 @@ class StableStore:
     def kept(self) -> tuple[list[Any], Snapshot | None]:
         """The records and the newest snapshot that a restart finds."""
         snapshots: list[Any] = self._snapshots.records()
-        self.snapshot = max(snapshots, key=lambda one: one.index) if snapshots else None
+        self.snapshot = max(snapshots, key=lambda snapshot: snapshot.index) if snapshots else None
         return self._journal.records(), self.snapshot
 
     def sync_kept(self, callback: Callable[..., object], *args: Any) -> None:

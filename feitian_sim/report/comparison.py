@@ -418,7 +418,7 @@ def latency_curves(compared: Compared) -> Drawing | Omitted:
     counts = [len(took(run)[0]) for run in first.runs for took in online.values()]
     windows = percentile_windows(first, min([count for count in counts if count], default=0))
     shown = {
-        op: {label: percentile_curves(one.runs, took, windows) for label, one in variants.items()}
+        op: {label: percentile_curves(run_data.runs, took, windows) for label, run_data in variants.items()}
         for op, took in online.items()
     }
     # An operation that occurs only once, such as writing the files that a load reads, gets no line.
@@ -494,7 +494,7 @@ def drawings(folder: Path) -> list[Drawing]:
     """All figures that have data."""
     compared = Compared(folder)
     drawn = [draw(compared) for draw in FIGURES.values()]
-    return [one for one in drawn if not isinstance(one, Omitted)]
+    return [drawing for drawing in drawn if not isinstance(drawing, Omitted)]
 
 
 class ComparisonPlots:

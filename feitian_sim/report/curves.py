@@ -44,12 +44,14 @@ def curves_of(run: StoredRun) -> list[Curves]:
     found: list[Curves] = []
     for source in _SOURCES:
         with suppress(NotRecorded):
-            found += [_reduced(one, run) for one in source(run) if any(np.nansum(y) for y in one.values.values())]
-    return sorted(found, key=lambda one: _FIRST.index(one.title) if one.title in _FIRST else len(_FIRST))
+            found += [
+                _reduced(curves, run) for curves in source(run) if any(np.nansum(y) for y in curves.values.values())
+            ]
+    return sorted(found, key=lambda curves: _FIRST.index(curves.title) if curves.title in _FIRST else len(_FIRST))
 
 
 def _edges(run: StoredRun) -> Floats:
-    count = sum(len(one.rows) for one in run.requests) // _WINDOW_REQUESTS
+    count = sum(len(requests.rows) for requests in run.requests) // _WINDOW_REQUESTS
     return np.linspace(0, run.duration_s, min(max(count, _WINDOWS_LEAST), _WINDOWS_MOST) + 1)
 
 
@@ -85,12 +87,12 @@ def _in_category(changes: Changes, category: int) -> tuple[Floats, Floats]:
 def _machines(run: StoredRun) -> Iterator[Curves]:
     changes = states(run)
     steps = {STATES[code].label: _in_category(changes, code) for code in range(len(STATES) - 1, 0, -1)}
-    yield _levels("Machines in trouble", {label: one for label, one in steps.items() if len(one[0])})
+    yield _levels("Machines in trouble", {label: moves for label, moves in steps.items() if len(moves[0])})
 
 
 def _loads(run: StoredRun) -> Iterator[tuple[str, Column, Column, Column, Column]]:
     """Label of each load; start, end and failure of its requests that have ended; which unfinished work belongs to it."""
-    kinds_of_load = Counter(one.load for one in run.requests)
+    kinds_of_load = Counter(requests.load for requests in run.requests)
     ends_as, loads = (column.astype(object) for column in run.columns(Unfinished.kind, "ends_as", "load"))
     for load, kind, rows in run.requests:
         label = load if kinds_of_load[load] == 1 else f"{load} ({kind})"
@@ -189,7 +191,9 @@ def _versions(run: StoredRun) -> Iterator[Curves]:
                 steps.setdefault(label, []).append((time_s, step))
         running[machine, role] = now
     as_arrays = {label: np.array(found, dtype=np.float64) for label, found in steps.items()}
-    yield _levels("Processes with a new version", {label: (one[:, 0], one[:, 1]) for label, one in as_arrays.items()})
+    yield _levels(
+        "Processes with a new version", {label: (array[:, 0], array[:, 1]) for label, array in as_arrays.items()}
+    )
 
 
 def _jobs(run: StoredRun) -> Iterator[Curves]:

@@ -37,16 +37,20 @@ def _point(figures: Part, name: str) -> np.ndarray[tuple[int], np.dtype[np.float
     cell = figures.get(name)
     if cell is None or cell["value"] is None:
         return None
-    return np.array([cell["value"] if one is None else one for one in (cell["value"], *cell["interval"])], dtype=float)
+    return np.array(
+        [cell["value"] if value is None else value for value in (cell["value"], *cell["interval"])], dtype=float
+    )
 
 
 def pareto(document: Part) -> Drawing | Omitted:
     """Durability against cost and against repair traffic; the variants that no other beats are ringed and joined."""
     variants = document["variants"]
-    shown = [one for one in variants if _point(one["figures"], _NINES) is not None]
+    shown = [variant for variant in variants if _point(variant["figures"], _NINES) is not None]
     if not shown:
         return Omitted("no variant has a finite number of nines")
-    pairs = [(_USD, _NINES), (_USD, _ANY)] + [(_TRAFFIC, _NINES)] * all(_TRAFFIC in one["figures"] for one in shown)
+    pairs = [(_USD, _NINES), (_USD, _ANY)] + [(_TRAFFIC, _NINES)] * all(
+        _TRAFFIC in variant["figures"] for variant in shown
+    )
     sheet = Sheet([2.5], PAGE_IN, len(pairs))
     with paper_style():
         for across, up in pairs:
@@ -66,13 +70,13 @@ def pareto(document: Part) -> Drawing | Omitted:
 
 
 def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part], across: str, up: str) -> Panel:
-    points = {one["label"]: (_point(one["figures"], across), _point(one["figures"], up)) for one in shown}
+    points = {variant["label"]: (_point(variant["figures"], across), _point(variant["figures"], up)) for variant in shown}
     known = {label: (x, y) for label, (x, y) in points.items() if x is not None and y is not None}
     x_scale = scale_of("B", max(x[0] for x, _ in known.values())) if across == _TRAFFIC else _PLAIN
     panel = sheet.panel(f"{across} / {up}", x_scale, _PLAIN, "nines" if up == _NINES else "P(any loss in a year)")
     # Less is better in both coordinates of a rank.
     ranks = {label: (x[0], -y[0] if up == _NINES else y[0]) for label, (x, y) in known.items()}
-    bounds = [one["label"] for one in shown if one["left_out"]]
+    bounds = [variant["label"] for variant in shown if variant["left_out"]]
     sure = [rank for label, rank in ranks.items() if label not in bounds]
     front = sorted(
         (known[label][0][0] / x_scale.factor, known[label][1][0])
@@ -80,18 +84,18 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
         if label not in bounds and not any(rank != own and rank[0] <= own[0] and rank[1] <= own[1] for rank in sure)
     )
     panel.axes.plot(*np.array(front).reshape(-1, 2).T, color=TWIN_GREY, linewidth=0.7, drawstyle="steps-post", **RING)
-    for number, one in enumerate(variants):
-        if one["label"] not in known:
+    for number, variant in enumerate(variants):
+        if variant["label"] not in known:
             continue
-        (x, y), colour = known[one["label"]], CYCLE[number % len(CYCLE)].colour
-        sheet.note(panel, one["label"], Series(x[:1], y[:1], y[1:2], y[2:]))
+        (x, y), colour = known[variant["label"]], CYCLE[number % len(CYCLE)].colour
+        sheet.note(panel, variant["label"], Series(x[:1], y[:1], y[1:2], y[2:]))
         x = x / x_scale.factor
         panel.axes.errorbar(
             x[0], y[0], xerr=abs(x[1:, np.newaxis] - x[0]), yerr=abs(y[1:, np.newaxis] - y[0]), color=colour,
             marker=MARKERS[number % len(MARKERS)], markersize=4, linewidth=0.8, linestyle="none", zorder=3,
-            markerfacecolor="none" if one["left_out"] else colour,
+            markerfacecolor="none" if variant["left_out"] else colour,
         )  # fmt: skip
-        sheet.mark_series(one["label"], Look(colour, marker=MARKERS[number % len(MARKERS)]))
+        sheet.mark_series(variant["label"], Look(colour, marker=MARKERS[number % len(MARKERS)]))
     sheet.mark_ring()
     if bounds:
         sheet.mark_hollow("hollow: only a bound")
@@ -112,8 +116,8 @@ def _pareto_panel(sheet: Sheet, variants: Sequence[Part], shown: Sequence[Part],
 def methods(document: Part) -> Drawing | Omitted:
     """The expected loss by each applicable method, as a multiple of the answer."""
     lost = "durability.lost_bytes"
-    variants = [one for one in document["variants"] if (one["figures"].get(lost) or {}).get("value")]
-    if not any(sum(bool(found["figures"]) for found in one["methods"].values()) > 1 for one in variants):
+    variants = [variant for variant in document["variants"] if (variant["figures"].get(lost) or {}).get("value")]
+    if not any(sum(bool(found["figures"]) for found in variant["methods"].values()) > 1 for variant in variants):
         return Omitted("no variant has the results of two methods")
     sheet = Sheet([0.7 + 0.3 * len(variants)], PAGE_IN)
     with paper_style():
@@ -121,18 +125,18 @@ def methods(document: Part) -> Drawing | Omitted:
         panel.axes.axvline(1, color=TWIN_GREY, linewidth=0.7)
         for place, (method, name) in enumerate(METHODS.items()):
             look: dict[str, Any] = {"color": CYCLE[place].colour, "marker": MARKERS[place], "markersize": 4, "ls": "none"}
-            for row, one in enumerate(variants):
-                point = _point(one["methods"][method]["figures"], lost)
+            for row, variant in enumerate(variants):
+                point = _point(variant["methods"][method]["figures"], lost)
                 if point is None or not point[0]:
                     continue
-                x, y = point / one["figures"][lost]["value"], row + 0.22 * (place - 1)
-                face = "none" if one["methods"][method]["left_out"] else look["color"]
+                x, y = point / variant["figures"][lost]["value"], row + 0.22 * (place - 1)
+                face = "none" if variant["methods"][method]["left_out"] else look["color"]
                 panel.axes.errorbar(x[0], y, xerr=abs(x[1:, np.newaxis] - x[0]), lw=0.8, markerfacecolor=face, **look)
-                sheet.note(panel, f"{one['label']}: {name}", Series(np.array([row]), x[:1], x[1:2], x[2:]))
+                sheet.note(panel, f"{variant['label']}: {name}", Series(np.array([row]), x[:1], x[1:2], x[2:]))
                 sheet.mark(name, Line2D([], [], **look))
                 if face == "none":
                     sheet.mark_hollow()
-        panel.axes.set_yticks(range(len(variants)), [one["label"] for one in variants])
+        panel.axes.set_yticks(range(len(variants)), [variant["label"] for variant in variants])
         panel.axes.set_ylim(len(variants) - 0.5, -0.5)
         panel.axes.set_xlim(0, min(4.0, panel.axes.get_xlim()[1]))
         panel.axes.set_xlabel("expected loss in a year, as a multiple of the answer")
@@ -160,17 +164,19 @@ def drawing(folder: Path, name: str) -> Drawing:
 def drawings(folder: Path) -> list[Drawing]:
     """All figures that have data."""
     document = read(folder)
-    return [one for one in (draw(document) for draw in FIGURES.values()) if not isinstance(one, Omitted)]
+    return [figure for figure in (draw(document) for draw in FIGURES.values()) if not isinstance(figure, Omitted)]
 
 
 def page(folder: Path, drawn: Sequence[Drawing]) -> str:
     """The content of report.html."""
     document = read(folder)
-    of_losses = [one for one in document["metrics"] if one["name"] in (_NINES, _ANY, "durability.lost_bytes")]
+    of_losses = [
+        definition for definition in document["metrics"] if definition["name"] in (_NINES, _ANY, "durability.lost_bytes")
+    ]
     checks = [
         {
-            "variant": one["label"],
-            "method": METHODS[name] + (" (the answer)" if name == one["method"] else ""),
+            "variant": variant["label"],
+            "method": METHODS[name] + (" (the answer)" if name == variant["method"] else ""),
             "cells": [
                 *(cell_words(metric, found["figures"], found["left_out"]) for metric in of_losses),
                 samples_words(found),
@@ -179,8 +185,8 @@ def page(folder: Path, drawn: Sequence[Drawing]) -> str:
             if found["refused"]
             else found["left_out"] and f"leaves out {found['left_out']}",
         }
-        for one in document["variants"]
-        for name, found in one["methods"].items()
+        for variant in document["variants"]
+        for name, found in variant["methods"].items()
     ]
     return filled(
         "durability.html.j2",
@@ -190,6 +196,6 @@ def page(folder: Path, drawn: Sequence[Drawing]) -> str:
         answer=answer_lines(document),
         of_losses=of_losses,
         checks=checks,
-        figures=[shown_figure(one) for one in drawn],
+        figures=[shown_figure(figure) for figure in drawn],
         scenario=(folder / "scenario.resolved.yaml").read_text(encoding="utf-8"),
     )

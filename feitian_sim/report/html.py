@@ -162,14 +162,16 @@ def _rollout_rows(evidence: Evidence) -> list[dict[str, Any]]:
     """The rollouts of run 0: how each ended, and its batches, those of a role together."""
     return [
         {
-            "what": one.what,
-            "began": format_seconds(one.began_s),
-            "outcome": _outcome(one),
-            "reason": one.reason,
-            "hit": one.machines_hit,
-            "steps": [_step(list(same)) for _, same in groupby(one.batches, attrgetter("role", "version", "is_back"))],
+            "what": rollout.what,
+            "began": format_seconds(rollout.began_s),
+            "outcome": _outcome(rollout),
+            "reason": rollout.reason,
+            "hit": rollout.machines_hit,
+            "steps": [
+                _step(list(same)) for _, same in groupby(rollout.batches, attrgetter("role", "version", "is_back"))
+            ],
         }
-        for one in (rollouts_of(evidence.runs[0]) if evidence.runs else ())
+        for rollout in (rollouts_of(evidence.runs[0]) if evidence.runs else ())
     ]
 
 
@@ -183,9 +185,9 @@ def _outcome(rollout: RolloutHistory) -> str:
 
 def _step(batches: Sequence[BatchHistory]) -> dict[str, Any]:
     """The table row for the batches that roll out one version to a role."""
-    first, got_s = batches[0], [one.got_s for one in batches if one.got_s is not None]
-    passed = sum(one.verdict == "go" for one in batches)
-    against = [f"{one.verdict}: {one.found}" for one in batches if one.verdict not in ("", "go")]
+    first, got_s = batches[0], [batch.got_s for batch in batches if batch.got_s is not None]
+    passed = sum(batch.verdict == "go" for batch in batches)
+    against = [f"{batch.verdict}: {batch.found}" for batch in batches if batch.verdict not in ("", "go")]
     return {
         "role": first.role,
         "version": first.version,

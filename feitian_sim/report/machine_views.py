@@ -109,7 +109,7 @@ def states(run: StoredRun) -> Changes:
         for place in run.places_named(name):
             held = reasons.setdefault(place, {})
             (set.add if begins else set.discard)(held.setdefault(state, set()), reason)
-            rows.append((place, time_s, max((one for one, why in held.items() if why), default=0)))
+            rows.append((place, time_s, max((held_state for held_state, why in held.items() if why), default=0)))
     return listed_changes(rows)
 
 
@@ -193,7 +193,7 @@ def _version(run: StoredRun, view: View) -> View:
     old = [version for version in dict.fromkeys(first.values()) if version]
     new = sorted({row[3] for row in installed}.difference(old), key=natural_order)
     categories = [Category(version, "calm") for version in old]
-    categories += [Category(one, *_VERSION_TONES[place % len(_VERSION_TONES)]) for place, one in enumerate(new)]
+    categories += [Category(version, *_VERSION_TONES[place % len(_VERSION_TONES)]) for place, version in enumerate(new)]
     codes = {category.label: code for code, category in enumerate(categories)}
     mixed, broken, codes[""] = range(len(categories), len(categories) + 3)
     categories += [

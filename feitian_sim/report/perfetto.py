@@ -82,28 +82,28 @@ def write_trace(
     )
     from_ns, to_ns = from_s * SECOND, to_s * SECOND
     slices = [
-        one
+        slice_
         for source in sources
-        for one in source
-        if one.flow or (one.start_ns <= to_ns and (one.end_ns is None or one.end_ns >= from_ns))
+        for slice_ in source
+        if slice_.flow or (slice_.start_ns <= to_ns and (slice_.end_ns is None or slice_.end_ns >= from_ns))
     ]
     # Stable: at one instant a call is made before it arrives.
-    slices.sort(key=lambda one: one.start_ns)
+    slices.sort(key=lambda slice_: slice_.start_ns)
     values = 0
     with output_file(path) as file:
         writer = _Writer(file)
         for group in (*_GROUPS, *run.machines):
             writer.group(group)
-        for one in slices:
-            writer.slice(one)
+        for slice_ in slices:
+            writer.slice(slice_)
         for group, name, times_s, numbers in _counters(run):
             is_kept = (times_s >= from_s) & (times_s <= to_s) & np.isfinite(numbers)
             for time_s, number in zip(times_s[is_kept].tolist(), numbers[is_kept].tolist(), strict=True):
                 writer.counter(group, name, _ns(time_s), number)
             values += int(is_kept.sum())
         writer.flush()
-    flows = sum(one.flow < 0 for one in slices)
-    return Exported(path, len(run.machines), dict(Counter(one.category for one in slices)), flows, values)
+    flows = sum(slice_.flow < 0 for slice_ in slices)
+    return Exported(path, len(run.machines), dict(Counter(slice_.category for slice_ in slices)), flows, values)
 
 
 def _ns(time_s: float) -> int:
@@ -112,10 +112,10 @@ def _ns(time_s: float) -> int:
 
 def _faults(run: StoredRun) -> Iterator[_Slice]:
     ended = set(run.rows("faults.ended", "kind", "target", "time_s"))
-    for one in fault_windows(run.tables, run.duration_s):
-        is_over = one.end_s < run.duration_s or (one.kind, one.target, one.end_s) in ended
-        end_ns = _ns(one.end_s) if is_over else None
-        yield _Slice(_ns(one.start_s), end_ns, _FAULTS, one.kind, "fault", f"{one.kind} {one.target}", {})
+    for fault in fault_windows(run.tables, run.duration_s):
+        is_over = fault.end_s < run.duration_s or (fault.kind, fault.target, fault.end_s) in ended
+        end_ns = _ns(fault.end_s) if is_over else None
+        yield _Slice(_ns(fault.start_s), end_ns, _FAULTS, fault.kind, "fault", f"{fault.kind} {fault.target}", {})
 
 
 def _fields(run: StoredRun, kind: str, rows: Any) -> Iterator[dict[str, Any]]:
@@ -212,26 +212,28 @@ class _Writer:
             track.process.pid, track.process.process_name = len(self._groups), name
         return self._groups[name]
 
-    def slice(self, one: _Slice) -> None:
+    def slice(self, slice_: _Slice) -> None:
         """Write a slice. Slices come in the order of their starts."""
-        lanes = self._lanes.setdefault((one.group, one.track), [])
-        is_instant = one.end_ns == one.start_ns
-        if lanes and lanes[0][0] < one.start_ns:
+        lanes = self._lanes.setdefault((slice_.group, slice_.track), [])
+        is_instant = slice_.end_ns == slice_.start_ns
+        if lanes and lanes[0][0] < slice_.start_ns:
             uuid = heapq.heappop(lanes)[1]
         else:
-            uuid = self._child(one.group, one.track).uuid
+            uuid = self._child(slice_.group, slice_.track).uuid
         # Facts of one instant share a track.
-        heapq.heappush(lanes, (inf if one.end_ns is None else one.end_ns - (one.category == "fact"), uuid))
-        event = self._event(one.start_ns, uuid, self._types.TYPE_INSTANT if is_instant else self._types.TYPE_SLICE_BEGIN)
-        event.name = one.name
-        event.categories.append(one.category)
-        if one.flow:
-            (event.flow_ids if one.flow > 0 else event.terminating_flow_ids).append(abs(one.flow))
-        for name, value in one.arguments.items():
+        heapq.heappush(lanes, (inf if slice_.end_ns is None else slice_.end_ns - (slice_.category == "fact"), uuid))
+        event = self._event(
+            slice_.start_ns, uuid, self._types.TYPE_INSTANT if is_instant else self._types.TYPE_SLICE_BEGIN
+        )
+        event.name = slice_.name
+        event.categories.append(slice_.category)
+        if slice_.flow:
+            (event.flow_ids if slice_.flow > 0 else event.terminating_flow_ids).append(abs(slice_.flow))
+        for name, value in slice_.arguments.items():
             if value != "":
                 event.debug_annotations.add(name=name, **_annotation(value))
-        if one.end_ns is not None and not is_instant:
-            self._event(one.end_ns, uuid, self._types.TYPE_SLICE_END)
+        if slice_.end_ns is not None and not is_instant:
+            self._event(slice_.end_ns, uuid, self._types.TYPE_SLICE_END)
 
     def counter(self, group: str, name: str, time_ns: int, value: float) -> None:
         """Write a value of a counter."""

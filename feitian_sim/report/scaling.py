@@ -37,7 +37,7 @@ def render_sweep(folder: str | Path, formats: Sequence[str] = DRAWN) -> list[Pat
     """Write the figures of a sweep's folder; returns the paths. Raises EnvironmentRefusal for any other folder."""
     drawn = [draw(Path(folder)), crossing.draw(Path(folder))]
     figures = Path(folder) / "figures"
-    return [path for one in drawn if not isinstance(one, Omitted) for path in one.save(figures, formats)]
+    return [path for drawing in drawn if not isinstance(drawing, Omitted) for path in drawing.save(figures, formats)]
 
 
 def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:

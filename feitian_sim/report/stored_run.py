@@ -140,7 +140,7 @@ class StoredRun:
 
 def is_routine(run: StoredRun, kind: str) -> bool:
     """Whether the facts of a kind are samples or requests, and not events."""
-    return bool(_ROUTINE.fullmatch(kind)) or any(one.kind == kind for one in run.requests)
+    return bool(_ROUTINE.fullmatch(kind)) or any(requests.kind == kind for requests in run.requests)
 
 
 def failed(columns: Mapping[str, Column]) -> Column:

@@ -116,7 +116,7 @@ def _panel(
         line = [(across.numbers[at[across.key]], row) for at, row in rows if other is None or at[other] == value]
         if not line:
             continue
-        line.sort(key=lambda one: one[0])
+        line.sort(key=lambda point: point[0])
         look = CYCLE[number % len(CYCLE)]
         name = metric if other is None else f"{other.rpartition('.')[2]}: {value}"
         panel.line(name, _series(line), Look(look.colour, look.dash, look.width, MARKERS[number % len(MARKERS)]))

@@ -58,20 +58,20 @@ def _document(job: str, run: Tables, evidence: Evidence) -> dict[str, Any]:
         task.instances * tasks[other].instances for task in tasks.values() for other in task.after if other in tasks
     )
     members = _instances(tasks, good) if edges <= _MOST_EDGES else _whole_tasks(tasks)
-    ids = {name: [one["id"] for one in ones] for name, ones in members.items()}
+    ids = {name: [entry["id"] for entry in ones] for name, ones in members.items()}
     children: dict[str, list[str]] = {}
     for name, task in tasks.items():
         for other in task.after:
             children.setdefault(other, []).extend(ids[name])
     specification = [
         {
-            "name": one["id"],
-            "id": one["id"],
+            "name": entry["id"],
+            "id": entry["id"],
             "parents": [parent for other in tasks[name].after for parent in ids.get(other, ())],
             "children": children.get(name, []),
         }
         for name, ones in members.items()
-        for one in ones
+        for entry in ones
     ]
     starts = [task.start_s for task in tasks.values()]
     ends = [task.end_s for task in tasks.values() if task.end_s == task.end_s]
@@ -86,7 +86,7 @@ def _document(job: str, run: Tables, evidence: Evidence) -> dict[str, Any]:
             "execution": {
                 "makespanInSeconds": max([*ends, *starts]) - min(starts),
                 "executedAt": _instant(min(starts)),
-                "tasks": [one for ones in members.values() for one in ones],
+                "tasks": [entry for ones in members.values() for entry in ones],
                 "machines": _machines(members, evidence),
             },
         },
@@ -101,7 +101,11 @@ def _good_attempts(run: Tables, job: str) -> dict[tuple[str, int], tuple[float, 
     rows = zip(
         *(columns[name].tolist() for name in ("task", "instance", "began_s", "time_s", "machine", "ok")), strict=True
     )
-    return {(str(task), int(one)): (began, ended, str(machine)) for task, one, began, ended, machine, ok in rows if ok}
+    return {
+        (str(task), int(instance)): (began, ended, str(machine))
+        for task, instance, began, ended, machine, ok in rows
+        if ok
+    }
 
 
 def _instances(
@@ -111,15 +115,15 @@ def _instances(
     for name, task in tasks.items():
         for number in range(task.instances):
             told = good.get((name, number))
-            one: dict[str, Any] = {"id": f"{_id(name)}.{number}", "runtimeInSeconds": 0.0}
+            entry: dict[str, Any] = {"id": f"{_id(name)}.{number}", "runtimeInSeconds": 0.0}
             if told is not None:
                 began_s, ended_s, machine = told
-                one |= {
+                entry |= {
                     "runtimeInSeconds": ended_s - began_s,
                     "executedAt": _instant(began_s),
                     "machines": [_node(machine)],
                 }
-            members.setdefault(name, []).append(one)
+            members.setdefault(name, []).append(entry)
     return members
 
 
@@ -131,7 +135,7 @@ def _whole_tasks(tasks: Mapping[str, ShownTask]) -> dict[str, list[dict[str, Any
 
 
 def _machines(members: Mapping[str, list[dict[str, Any]]], evidence: Evidence) -> list[dict[str, Any]]:
-    used = {name for ones in members.values() for one in ones for name in one.get("machines", ())}
+    used = {name for ones in members.values() for entry in ones for name in entry.get("machines", ())}
     cores = evidence.scenario.get("cluster", {}).get("machine", {}).get("cores")
     cpu = {"cpu": {"coreCount": cores}} if isinstance(cores, int) else {}
     return [{"nodeName": name, "system": "linux", **cpu} for name in sorted(used, key=natural)] or [{"nodeName": "fuxi"}]

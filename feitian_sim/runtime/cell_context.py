@@ -69,9 +69,12 @@ class CellContext:
         self.roster: Callable[[Endpoint], Roster] = lambda _: KnownRoster(datacenter)
         self._machines: dict[str, Sequence[Machine]] = {}
         self._hosted: list[Daemon] = []
-        racks = [[one.name for one in datacenter.machines if one.rack == rack] for rack in range(datacenter.config.racks)]
+        racks = [
+            [machine.name for machine in datacenter.machines if machine.rack == rack]
+            for rack in range(datacenter.config.racks)
+        ]
         diskless = tuple(machine.name for machine in datacenter.machines if not machine.disks)
-        self._layout = Layout(racks, [one.name for one in datacenter.client_machines], diskless, added_later)
+        self._layout = Layout(racks, [machine.name for machine in datacenter.client_machines], diskless, added_later)
 
     def build(self, subsystem: Subsystem, config: Any, **options: Any) -> Any:
         """Build the cell of a subsystem and start its servers. ``options`` go to its builder."""

@@ -159,16 +159,20 @@ class LeaderElection:
 
     def candidates(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
-        return [machine for machine, one in self._latest.items() if one.address]
+        return [machine for machine, candidacy in self._latest.items() if candidacy.address]
 
     def absent(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
         nodes = self._cell.most_advanced.state.tree.nodes
-        return [machine for machine, one in self._latest.items() if one.address and one.candidate.path not in nodes]
+        return [
+            machine
+            for machine, candidacy in self._latest.items()
+            if candidacy.address and candidacy.candidate.path not in nodes
+        ]
 
     def addresses(self) -> list[str]:
         """See :class:`~feitian_sim.nuwa.discovery.NamedService`."""
-        return [one.address for one in self._latest.values() if one.address and one.is_leader]
+        return [candidacy.address for candidacy in self._latest.values() if candidacy.address and candidacy.is_leader]
 
     def directory_on(self, machine: Machine) -> LeaderDirectory:
         """The directory from which the processes of ``machine`` learn the leader's address."""

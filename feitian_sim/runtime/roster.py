@@ -28,7 +28,11 @@ class KnownRoster:
 
     def idle(self, role: str) -> Sequence[str]:
         """See :class:`Roster`."""
-        return [one.name for one in self._machines if one.is_switched_off or (one.is_bare and _lacks(one, role))]
+        return [
+            machine.name
+            for machine in self._machines
+            if machine.is_switched_off or (machine.is_bare and _lacks(machine, role))
+        ]
 
 
 def _lacks(machine: Machine, role: str) -> bool:

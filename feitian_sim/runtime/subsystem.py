@@ -190,16 +190,16 @@ class Subsystem:
 
 def building_order(subsystems: Iterable[Subsystem]) -> tuple[Subsystem, ...]:
     """Each subsystem after those that it needs, otherwise in the order of the table."""
-    by_name = {one.name: one for one in subsystems}
+    by_name = {subsystem.name: subsystem for subsystem in subsystems}
     found: dict[str, Subsystem] = {}
 
-    def add(one: Subsystem) -> None:
-        for name in one.needs:
+    def add(subsystem: Subsystem) -> None:
+        for name in subsystem.needs:
             if name in by_name and name not in found:
                 add(by_name[name])
-        found[one.name] = one
+        found[subsystem.name] = subsystem
 
-    for one in by_name.values():
-        if one.name not in found:
-            add(one)
+    for subsystem in by_name.values():
+        if subsystem.name not in found:
+            add(subsystem)
     return tuple(found.values())

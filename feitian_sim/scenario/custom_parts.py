@@ -42,7 +42,7 @@ class OwnPart:
 
 def named_by_parts(draft: Draft) -> Iterator[Named]:
     """The users' own parts of the platform."""
-    for choice in (choice for one in draft.scenario.subsystems for choice in one.choices):
+    for choice in (choice for subsystem in draft.scenario.subsystems for choice in subsystem.choices):
         for where, item in _policies_at(draft.source.data, tuple(choice.key.split("."))):
             options = dict(item) if isinstance(item, dict) else {}
             reference = options.pop("kind", None) if isinstance(item, dict) else item
@@ -56,13 +56,13 @@ def find(draft: Draft, base_dir: Path, named: Iterable[Named]) -> tuple[tuple[Ow
     """The users' own classes that a scenario names, loaded and tried, and what is wrong with them."""
     parts: list[OwnPart] = []
     problems: list[Problem] = []
-    for one in named:
-        position = draft.source.value(one.place or one.path)
+    for named_class in named:
+        position = draft.source.value(named_class.place or named_class.path)
         try:
-            own = load_class(one.reference, base_dir, position)
-            part = OwnPart(dotted(one.path), own, one.options, position)
+            own = load_class(named_class.reference, base_dir, position)
+            part = OwnPart(dotted(named_class.path), own, named_class.options, position)
             if own.is_imported:
-                _check_methods(part, one)
+                _check_methods(part, named_class)
                 part.create()
             parts.append(part)
         except ScenarioProblems as error:

@@ -133,7 +133,7 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
                 "so no figure would account for it: give a longer horizon (--horizon), or leave the fault out"
             )
         else:
-            sources += [one for one in found if one.strikes.any()]
+            sources += [source for source in found if source.strikes.any()]
     return FailureSources(tuple(sources), tuple(unfollowed), tuple(delaying), tuple(ignored), tuple(traced))
 
 
@@ -142,15 +142,15 @@ def _of_trace(loaded: Loaded, fault: Any, name: str, where: Places, horizon_ns: 
     folders = loaded.base_dir, loaded.data_dirs
     strikes = read_trace(fault.trace, fault.unit, loaded.scenario.cluster, *folders, horizon_ns, ends=fault.ends).strikes
     names = where.disks if fault.unit == "disk" else where.servers
-    count, member = len(names), _members({one: number for number, one in enumerate(names)}, fault.unit, where)
+    count, member = len(names), _members({unit_name: number for number, unit_name in enumerate(names)}, fault.unit, where)
     each = np.full(BINS, len(strikes) * _DAMAGING.get(fault.kind, 1) / count / BINS)
     source = Source(name, "loss", fault.unit, each, member, np.arange(count), np.ones(count, dtype=np.int64))
     if fault.kind not in _STOPPING:
         if fault.kind in _DAMAGING:
             return replace(source, effect="damage")
-        return replace(source, replace_s=_replace_s(fault, [one.duration_ns for one in strikes]))
+        return replace(source, replace_s=_replace_s(fault, [injection.duration_ns for injection in strikes]))
     usual_ns = horizon_ns if fault.lasting is None else fault.lasting.expected()
-    down_ns = np.sort([usual_ns if one.duration_ns is None else one.duration_ns for one in strikes])
+    down_ns = np.sort([usual_ns if injection.duration_ns is None else injection.duration_ns for injection in strikes])
     return replace(source, effect="outage", down_s=down_ns[(middles(TAILED) * len(down_ns)).astype(np.int64)] / SECOND)
 
 
@@ -160,9 +160,9 @@ def _replace_s(fault: Any, traced_ns: Sequence[int | None] = ()) -> Floats | Non
         return None
     never = np.full(QUANTILES, np.inf)
     times_ns: Floats = never if fault.replace_after is None else fault.replace_after.quantiles(middles(TAILED))
-    if any(one is not None for one in traced_ns):
+    if any(time_ns is not None for time_ns in traced_ns):
         usual_ns = np.inf if fault.replace_after is None else fault.replace_after.expected()
-        ordered_ns = np.sort([usual_ns if one is None else one for one in traced_ns])
+        ordered_ns = np.sort([usual_ns if time_ns is None else time_ns for time_ns in traced_ns])
         times_ns = ordered_ns[(middles(TAILED) * len(ordered_ns)).astype(np.int64)]
     return times_ns / SECOND
 
@@ -180,12 +180,14 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         return "its targets fail at the same age"
     # The targets that a mode draws. One without data counts too: it may be drawn in place of one with data.
     by_domain = getattr(fault, "by", "") == "power-domain"
-    drawn_as = [where.power_domain_of[one] if by_domain else one for one in names]
+    drawn_as = [where.power_domain_of[unit_name] if by_domain else unit_name for unit_name in names]
     targets = tuple(dict.fromkeys(drawn_as))
     chosen = select(fault.target, targets, stream)
     is_burst = is_timed or fault.together
     position = {target: number for number, target in enumerate(targets if is_burst else chosen)}
-    member_of = {one: position[target] for one, target in zip(names, drawn_as, strict=True) if target in position}
+    member_of = {
+        unit_name: position[target] for unit_name, target in zip(names, drawn_as, strict=True) if target in position
+    }
     member, count = _members(member_of, unit, where), len(position)
     if not (member >= 0).any():
         return []

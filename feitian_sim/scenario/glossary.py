@@ -26,7 +26,7 @@ from feitian_sim.shennong.figures import FIGURES, subject_of
 _OTHER_MODULES = ("kernel.simulation", "kernel.stalled", "kernel.unfinished")
 #: The ids of policies by the key at which they are named.
 CHOICES: Mapping[str, Mapping[str, type[BaseModel]]] = {
-    choice.key: choice.table for one in SUBSYSTEMS for choice in one.choices
+    choice.key: choice.table for subsystem in SUBSYSTEMS for choice in subsystem.choices
 }
 #: Lists of the scenario whose items have a kind.
 _LISTS = ("faults", "load")
@@ -60,11 +60,13 @@ def meanings(name: str) -> tuple[Explanation, ...]:
         found.append(_explain_facts(fact_kinds()[name]))
     if figure := FIGURES.get(name) or GAUGES.get(name):
         found.append(Explanation(name, f"a figure of each {subject_of(name)}", figure.unit, "", "", figure.definition))
-    for one in known_invariants():
-        if one.is_among([name]):
-            kind = f"an invariant of {'recovery' if one.when == 'liveness' else 'safety'} (id {one.id}, name {one.name})"
+    for invariant in known_invariants():
+        if invariant.is_among([name]):
+            kind = f"an invariant of {'recovery' if invariant.when == 'liveness' else 'safety'} (id {invariant.id}, name {invariant.name})"
             found.append(
-                Explanation(name, kind, "", "", "", f"It claims: {one.claim}.\n  To have it judged: {one.advice()}.")
+                Explanation(
+                    name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it judged: {invariant.advice()}."
+                )
             )
     for key, table in CHOICES.items():
         if name in table:
@@ -85,13 +87,13 @@ def _is_key(section: str, name: str) -> bool:
 def _with_nearest(name: str, refusal: str) -> str:
     if " was renamed to " in refusal:
         return refusal
-    ids = [one for table in CHOICES.values() for one in table] + [one for section in _LISTS for one in keys(section)]
+    ids = [id_ for table in CHOICES.values() for id_ in table] + [id_ for section in _LISTS for id_ in keys(section)]
     near = nearest(
         name, [*keys(), *library().ids(), *fact_kinds(), *FIGURES, *GAUGES, *ids, *ids_and_names(known_invariants())]
     )
     # The key suggested in the error may be nearer still: it was searched for under the valid part of the name.
     key = re.search(r"did you mean '([^']+)'", refusal)
-    near = nearest(name, [one for one in (near, key and key[1]) if one])
+    near = nearest(name, [candidate for candidate in (near, key and key[1]) if candidate])
     return f"there is no {name!r}; did you mean {near!r}?" if near else refusal
 
 

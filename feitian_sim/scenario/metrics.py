@@ -74,7 +74,7 @@ class MetricTable:
         """``hardware.disk_use_ratio[new].mean``: a metric for the machines of one kind."""
         metric, statistic = self.split(without_kind(name))
         if metric.kinds is None:
-            known = shortened([one.id for one in self if one.kinds is not None])
+            known = shortened([other.id for other in self if other.kinds is not None])
             raise ValueError(f"{metric.id} is not measured for single kinds of machines or faults (but: {known})")
         return metric.of_kind(kind_of(name)), statistic
 
@@ -93,7 +93,7 @@ def declared(subsystems: tuple[Subsystem, ...] = SUBSYSTEMS, kinds: tuple[LoadKi
     ``kinds`` are the kinds of load whose metrics are included; by default all that these subsystems allow.
     """
     of_hardware = (*hardware.METRICS, *bottleneck_metrics.METRICS)
-    of_subsystems = [metric for one in subsystems for metric in one.metrics]
+    of_subsystems = [metric for subsystem in subsystems for metric in subsystem.metrics]
     of_loads = load_metrics(kinds or load_kinds(subsystems))
     return (*of_hardware, *kuafu.METRICS, *of_subsystems, *of_loads, *faults.METRICS)
 

@@ -164,24 +164,27 @@ class Scenario(StrictModel):
     @property
     def coordination(self) -> NuwaConfig | None:
         """Nuwa's configuration: as given, or its defaults where a subsystem needs Nuwa."""
-        users = (one for one in self.subsystems if "nuwa" in one.needs and not one.automatic)
-        is_needed = any(getattr(self, one.name) is not None for one in users)
+        users = (subsystem for subsystem in self.subsystems if "nuwa" in subsystem.needs and not subsystem.automatic)
+        is_needed = any(getattr(self, subsystem.name) is not None for subsystem in users)
         return NuwaConfig() if self.nuwa is None and is_needed else self.nuwa
 
     def configured(self) -> dict[str, Any]:
         """The configuration of each subsystem that runs, in the order of the table."""
-        there = {one.name: getattr(self, one.name) for one in self.subsystems} | {"nuwa": self.coordination}
+        there = {subsystem.name: getattr(self, subsystem.name) for subsystem in self.subsystems} | {
+            "nuwa": self.coordination
+        }
         return {
-            one.name: there[one.name]
-            for one in self.subsystems
-            if there[one.name] is not None and not (one.automatic and any(there[name] is None for name in one.needs))
+            subsystem.name: there[subsystem.name]
+            for subsystem in self.subsystems
+            if there[subsystem.name] is not None
+            and not (subsystem.automatic and any(there[name] is None for name in subsystem.needs))
         }
 
     @property
     def measured(self) -> tuple[Subsystem, ...]:
         """The subsystems whose metrics say something about the scenario: those that run, and the automatic ones."""
         configured = self.configured()
-        return tuple(one for one in self.subsystems if one.automatic or one.name in configured)
+        return tuple(subsystem for subsystem in self.subsystems if subsystem.automatic or subsystem.name in configured)
 
     @property
     def is_batched(self) -> bool:
@@ -213,9 +216,9 @@ class Scenario(StrictModel):
 def scenario_model(subsystems: tuple[Subsystem, ...]) -> type[Scenario]:
     """The model of a scenario with the keys and the kinds of load of these subsystems."""
     keys: dict[str, Any] = {
-        one.name: (one.config | None, Field(default=None, description=one.description))
-        for one in subsystems
-        if one.name not in Scenario.model_fields
+        subsystem.name: (subsystem.config | None, Field(default=None, description=subsystem.description))
+        for subsystem in subsystems
+        if subsystem.name not in Scenario.model_fields
     }
     kinds = load_kinds(subsystems)
     if kinds != KINDS:

@@ -50,8 +50,8 @@ def _placed(scenario: Scenario, later: tuple[str, ...]) -> Mapping[str, tuple[st
 def bare_machines(scenario: Scenario) -> tuple[str, ...]:
     """The machines that start without software, which a subsystem of the scenario installs."""
     layout, configs = _layout(scenario), scenario.configured()
-    there = [one for one in scenario.subsystems if one.name in configs]
-    return tuple(name for one in there for name in one.bare(configs[one.name], layout))
+    there = [subsystem for subsystem in scenario.subsystems if subsystem.name in configs]
+    return tuple(name for subsystem in there for name in subsystem.bare(configs[subsystem.name], layout))
 
 
 def _layout(scenario: Scenario, later: tuple[str, ...] = ()) -> Layout:

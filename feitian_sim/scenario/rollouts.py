@@ -62,12 +62,12 @@ def dayu_roles(scenario: Scenario) -> tuple[Role, ...]:
     servers = found[NODE_ROLE]
     if "nuwa" in configs:
         found[_NUWA_AGENT] = servers
-    there = [one for one in building_order(scenario.subsystems) if one.name in configs]
-    logs = [role for one in there for role in one.quorums]
-    groups = [*logs, *(role for one in there for role in one.elected)]
+    there = [subsystem for subsystem in building_order(scenario.subsystems) if subsystem.name in configs]
+    logs = [role for subsystem in there for role in subsystem.quorums]
+    groups = [*logs, *(role for subsystem in there for role in subsystem.elected)]
     machines_of = {role: frozenset(names) for role, names in found.items()}
     placed = {role: [name for name in servers if name in names] for role, names in machines_of.items()}
-    return platform_roles(placed, [one.name for one in there], groups, logs)
+    return platform_roles(placed, [subsystem.name for subsystem in there], groups, logs)
 
 
 def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
@@ -75,7 +75,7 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
     plans = RolloutPlans()
     platform = dayu_roles(scenario)
     modules = tuple(dict.fromkeys(role.module for role in platform))
-    packages = {(one.module, one.version): one for one in config.packages(modules)}
+    packages = {(package.module, package.version): package for package in config.packages(modules)}
     installed = dict.fromkeys(modules, config.version)
     before = installed
     last: PlannedRollout | None = None

@@ -235,7 +235,7 @@ class Published(StrictModel):
 
     @model_validator(mode="after")
     def _one_of_both(self) -> Published:
-        if sum(one is not None for one in (self.metric, self.table, self.series, self.estimate)) != 1:
+        if sum(choice is not None for choice in (self.metric, self.table, self.series, self.estimate)) != 1:
             raise ValueError(
                 "give one of metric (one value), table (a column held against a file) and series (alarms on it), "
                 "or estimate (a figure of durability)"

@@ -106,14 +106,14 @@ class AgentServer:
         if (orders.epoch, orders.version) < (self._epoch, self._version):
             return False
         self._epoch, self._version = orders.epoch, orders.version
-        wanted = {one.name: one for one in orders.subscriptions}
+        wanted = {subscription.name: subscription for subscription in orders.subscriptions}
         for name, feed in list(self._feeds.items()):
             if wanted.get(name) != feed.subscription:
                 feed.is_followed = False
                 del self._feeds[name]
-        for name, one in wanted.items():
+        for name, subscription in wanted.items():
             if name not in self._feeds:
-                self._feeds[name] = self._feed(one)
+                self._feeds[name] = self._feed(subscription)
         figures = dict.fromkeys(wanted.figure for feed in self._feeds.values() for wanted in feed.subscription.wanted)
         self._readers = {figure: self._readers.get(figure) or self.inspector.reader(figure) for figure in figures}
         if self.sim.facts.wants(Followed):

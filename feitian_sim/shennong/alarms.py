@@ -201,7 +201,10 @@ class _RuleAlarms:
         if not self._kept or now_ns - self._first_ns < self._rule.forget:
             return []
         kept, self._kept = self._kept, {}
-        return [Alarm(one.rule, one.subject, "resolved", one.since_ns, one.fired_ns, one.value) for one in kept.values()]
+        return [
+            Alarm(alarm.rule, alarm.subject, "resolved", alarm.since_ns, alarm.fired_ns, alarm.value)
+            for alarm in kept.values()
+        ]
 
     def _alarm(self, row: int, state: State) -> Alarm:
         fired_ns = max(int(self._fired_ns[row]), 0)

@@ -80,7 +80,7 @@ class Analysis:
         """A metric over time. Raises ValueError for an unknown metric or statistic."""
         if asked.figure not in self.history:
             raise ValueError(f"{asked.figure!r} is not kept ({', '.join(self.history)})")
-        kept = [one for one in self.history[asked.figure] if asked.since_ns <= one[0] < asked.until_ns]
+        kept = [entry for entry in self.history[asked.figure] if asked.since_ns <= entry[0] < asked.until_ns]
         values = tuple(statistic_of(sample.astype(np.float64), asked.statistic) for _, sample in kept)
         return FigureOverTime(tuple(time_ns for time_ns, _ in kept), values, self._top(asked, kept))
 

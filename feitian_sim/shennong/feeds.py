@@ -22,7 +22,9 @@ class Feed:
         self.subscription = subscription
         #: Whether the subscription still holds.
         self.is_followed = True
-        self._wanted = [(one.figure, of, one.aggregate) for one, of in zip(subscription.wanted, places, strict=True)]
+        self._wanted = [
+            (wanted.figure, of, wanted.aggregate) for wanted, of in zip(subscription.wanted, places, strict=True)
+        ]
         self._intervals = intervals
         self._readings: list[list[list[float]]] = []
         #: Messages sent so far.
@@ -40,7 +42,8 @@ class Feed:
                 return None
             readings, self._readings = self._readings, []
             columns = [
-                aggregated([one[number] for one in readings], how) for number, (_, _, how) in enumerate(self._wanted)
+                aggregated([earlier[number] for earlier in readings], how)
+                for number, (_, _, how) in enumerate(self._wanted)
             ]
         return tuple([value for column in columns for value in column])
 

@@ -33,8 +33,14 @@ def to_bytes(subscriptions: dict[str, Subscription]) -> bytes:
     """Subscriptions as the content of their file."""
     return encode(
         tuple(
-            (one.name, one.address, one.period_ns, tuple(map(_columns, one.wanted)), one.events)
-            for one in subscriptions.values()
+            (
+                subscription.name,
+                subscription.address,
+                subscription.period_ns,
+                tuple(map(_columns, subscription.wanted)),
+                subscription.events,
+            )
+            for subscription in subscriptions.values()
         )
     )
 
@@ -46,14 +52,19 @@ def _columns(wanted: Wanted) -> tuple[str, str, str]:
 def from_bytes(content: bytes) -> dict[str, Subscription]:
     """Subscriptions from the content of their file, by name."""
     return {
-        name: Subscription(name, address, period_ns, tuple(Wanted(*one) for one in wanted), events)
+        name: Subscription(name, address, period_ns, tuple(Wanted(*columns) for columns in wanted), events)
         for name, address, period_ns, wanted, events in decode(content)
     }
 
 
-def subscribed(one: Subscription) -> Subscribed:
+def subscribed(subscription: Subscription) -> Subscribed:
     """The fact that a subscription is kept."""
-    return Subscribed(one.name, one.address, ",".join(wanted.figure for wanted in one.wanted), one.period_ns)
+    return Subscribed(
+        subscription.name,
+        subscription.address,
+        ",".join(wanted.figure for wanted in subscription.wanted),
+        subscription.period_ns,
+    )
 
 
 class MasterTerm:
@@ -160,8 +171,8 @@ class MasterServer(ElectedServer[MasterTerm]):
         """Apply subscriptions that are now in the file, and notify all agents."""
         term.subscriptions = after
         term.version += 1
-        for one in changed:
-            self._sim.emit(subscribed(one))
+        for subscription in changed:
+            self._sim.emit(subscribed(subscription))
         orders = term.orders()
         for machine in term.agents:
             send_until_answered(

@@ -97,7 +97,7 @@ class Orders:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        texts = sum(len(one.wanted) + len(one.events) + 2 for one in self.subscriptions)
+        texts = sum(len(subscription.wanted) + len(subscription.events) + 2 for subscription in self.subscriptions)
         return _HEADER_BYTES + _TEXT_BYTES * texts
 
 

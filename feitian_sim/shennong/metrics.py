@@ -43,13 +43,15 @@ def _faults(tables: Tables) -> list[FaultSeen]:
     if not tables.count("shennong.watched"):
         return []
     kind = tables.fault_kind
-    return [one for one in faults_of(tables) if one.start_s >= tables.warmup_s and kind in ("", one.kind)]
+    return [fault for fault in faults_of(tables) if fault.start_s >= tables.warmup_s and kind in ("", fault.kind)]
 
 
 def _alarms(tables: Tables) -> list[AlarmSeen]:
     """The alarms that count."""
     kind = tables.fault_kind
-    return [one for one in alarms_of(tables) if one.fired_s >= tables.warmup_s and (not kind or kind in one.means)]
+    return [
+        alarm for alarm in alarms_of(tables) if alarm.fired_s >= tables.warmup_s and (not kind or kind in alarm.means)
+    ]
 
 
 def _share(faults: list[FaultSeen], found: Collection[int], tables: Tables) -> float | None:

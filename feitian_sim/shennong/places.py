@@ -38,9 +38,9 @@ def selects(where: str, part: str) -> bool:
     return any(fnmatchcase(name, where) for name in around)
 
 
-def are_two_disks(one: str, other: str) -> bool:
+def are_two_disks(part: str, other: str) -> bool:
     """Whether these are two different disks."""
-    return one != other and bool(_DISK.search(one)) and bool(_DISK.search(other))
+    return part != other and bool(_DISK.search(part)) and bool(_DISK.search(other))
 
 
 def sort_of(part: str) -> str:

@@ -114,7 +114,9 @@ class Rounds:
         batches: dict[str, list[Samples]] = {}
         lag_ns = 0
         self._ways_ns.clear()
-        open_to = {address: one for address, one in self.receivers.items() if self._batched and one.listens()}
+        open_to = {
+            address: receiver for address, receiver in self.receivers.items() if self._batched and receiver.listens()
+        }
         for agent in agents:
             if agent.owner.paused:
                 if agent not in self._late:

@@ -145,7 +145,7 @@ class SeriesTable:
     def seen(self, wanted: Sequence[Wanted], now_ns: int) -> Seen:
         """The samples of several metrics since :meth:`forget`, for the subjects of the first."""
         first = self._columns[wanted[0]]
-        columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], one) for one in wanted[1:]))
+        columns = (self._values[self._rows[wanted[0]]], *(self._beside(wanted[0], other) for other in wanted[1:]))
         return Seen(now_ns, first.subjects, columns, self._heard_ns[first.machine_of])
 
     def _beside(self, first: Wanted, wanted: Wanted) -> Floats:

@@ -59,7 +59,7 @@ class Subscriber(ElectedServer[Term]):
 
     def tables_for(self, subscriptions: Sequence[Subscription]) -> dict[str, SeriesTable]:
         """Empty tables."""
-        return {one.name: SeriesTable(one, self.reporting) for one in subscriptions}
+        return {subscription.name: SeriesTable(subscription, self.reporting) for subscription in subscriptions}
 
     def subscribe(self, term: Term, begin: Callable[[SeriesTable], object]) -> None:
         """Send a new term's subscriptions to the master until each is stored; then call ``begin`` with its table."""

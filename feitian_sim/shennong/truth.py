@@ -147,7 +147,7 @@ def noticing(alarms: Sequence[AlarmSeen], faults: Sequence[FaultSeen]) -> Iterat
             if is_specific and alarm.fired_s < fault.start_s <= min(alarm.resolved_s, until_s):
                 later.append(number)
                 until_s = max(until_s, fault.last_s)
-        for number in (*(lasting or [max(found, key=lambda one: faults[one].end_s)]), *later):
+        for number in (*(lasting or [max(found, key=lambda index: faults[index].end_s)]), *later):
             yield position, number
 
 

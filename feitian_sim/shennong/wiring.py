@@ -84,13 +84,13 @@ class ShennongCell:
         times = BeatTimes(sim, _BEAT_NS, _SCAN_NS, "shennong.heartbeat")
         hearts = Heartbeats(sim, times, self.active_master, context.machines(MASTER_ROLE), elide=True)
         datacenter.on_change(hearts.review)
-        for one in self.masters:
-            one.on_turn = hearts.review
+        for server in self.masters:
+            server.on_turn = hearts.review
         for agent in self.agents:
             agent.hearts = hearts
             context.host(agent.daemon)
         subscribers: list[MonitorServer | AnalysisServer] = [*self.monitors, *self.analyses]
-        rounds.receivers = {one.process.address: one for one in subscribers}
+        rounds.receivers = {subscriber.process.address: subscriber for subscriber in subscribers}
         self._subscribers = subscribers
         self._first = self._prepare_nuwa()
         context.at_start.append(self._begin)
@@ -99,14 +99,23 @@ class ShennongCell:
     def _tell_status(self) -> None:
         term = self.active_master.term
         known = term.agents if term is not None else {}
-        names = " ".join([one.machine.name for one in self.agents if known.get(one.machine.name) == one.incarnation])
+        names = " ".join(
+            [agent.machine.name for agent in self.agents if known.get(agent.machine.name) == agent.incarnation]
+        )
         self._context.sim.emit(WorkersStatus(AGENT_ROLE, MASTER_ROLE, names, _BEAT_NS, 0))
 
     def _prepare_nuwa(self) -> dict[str, Subscription]:
         """Create the files that exist since before time 0; returns the subscriptions of the first leaders."""
         nuwa = self._context.cell(NuwaCell)
-        running = [[one for one in servers if not one.machine.is_bare] for servers in (self.monitors, self.analyses)]
-        subscriptions = {one.name: one for servers in running for first in servers[:1] for one in first.subscriptions}
+        running = [
+            [server for server in servers if not server.machine.is_bare] for servers in (self.monitors, self.analyses)
+        ]
+        subscriptions = {
+            subscription.name: subscription
+            for servers in running
+            for first in servers[:1]
+            for subscription in first.subscriptions
+        }
         nuwa.make(master.PATH, master.to_bytes(subscriptions))
         nuwa.make(monitor.PATH, monitor.to_bytes((), {}))
         return subscriptions
@@ -120,9 +129,9 @@ class ShennongCell:
             kind, period_ns = str(getattr(rule, "kind", "")), rule.period or self.config.period
             means, limit = ",".join(rule.means), rule.limits()[0]
             sim.emit(Watched(rule.name, rule.figure, means, kind, rule.group or "", limit, period_ns, rule.forget))
-        for one in self._subscribers:
-            if one.process.alive and one.is_elected:
-                one.begin_with_cell()
+        for subscriber in self._subscribers:
+            if subscriber.process.alive and subscriber.is_elected:
+                subscriber.begin_with_cell()
         serving, term = self.active_master.serving, self.active_master.term
         if serving is None or term is None:
             # On bare machines the first master is elected later.
@@ -135,7 +144,7 @@ class ShennongCell:
         for agent in self.agents:
             if agent.process.alive:
                 agent.take(term.orders())
-                for address in dict.fromkeys(one.address for one in self._first.values()):
+                for address in dict.fromkeys(followed.address for followed in self._first.values()):
                     agent.process.endpoint.know(address)
 
     @cached_property

@@ -100,6 +100,6 @@ def _check_ages(chosen: Compaction, files: Sequence[FileMeta]) -> None:
     """No other file with the same keys is as old as an input, or as the output, or between them."""
     age, inputs = (chosen.level, -chosen.run), {file.name for file in chosen.inputs}
     for file in files:
-        for one in chosen.inputs if file.name not in inputs else ():
-            hidden = min(one.age, age) <= file.age <= max(one.age, age) and file.overlaps(one.low, one.high)
-            assert not hidden, f"a merge of {one} into level {chosen.level} passes {file}, which has the same keys"
+        for merged in chosen.inputs if file.name not in inputs else ():
+            hidden = min(merged.age, age) <= file.age <= max(merged.age, age) and file.overlaps(merged.low, merged.high)
+            assert not hidden, f"a merge of {merged} into level {chosen.level} passes {file}, which has the same keys"

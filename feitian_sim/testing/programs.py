@@ -50,9 +50,9 @@ def check_task_program(program: TaskProgram) -> None:
     sights = list(_instances())
     first = [_said(program, sight) for sight in sights]
     again = [_said(program, sight) for sight in reversed(sights)][::-1]
-    for sight, one, other in zip(sights, first, again, strict=True):
-        assert one == other, (
-            f"{program!r} says {one} of instance {sight.number} of {sight.instances}, and {other} when it is asked again"
+    for sight, answer, other in zip(sights, first, again, strict=True):
+        assert answer == other, (
+            f"{program!r} says {answer} of instance {sight.number} of {sight.instances}, and {other} when it is asked again"
         )
 
 
@@ -87,8 +87,8 @@ def check_job_program(program: JobProgram) -> None:
     assert isinstance(program, JobProgram), f"{program!r} lacks describe(job)"
     first = [_described(program, number) for number in range(_JOBS)]
     again = [_described(program, number) for number in reversed(range(_JOBS))][::-1]
-    for number, (one, other) in enumerate(zip(first, again, strict=True)):
-        assert one == other, f"{program!r} describes job {number} in two ways with the same draws"
+    for number, (description, other) in enumerate(zip(first, again, strict=True)):
+        assert description == other, f"{program!r} describes job {number} in two ways with the same draws"
 
 
 def _described(program: JobProgram, number: int) -> JobDescription:
@@ -143,13 +143,15 @@ def check_hotspot_policy(policy: HotspotPolicy) -> None:
 
 
 def _check_steps(policy: HotspotPolicy, partitions: list[PartitionSight], limits: HotLimits) -> None:
-    loads = {number: [one.per_s for one in partitions if one.worker == number] for number in range(1, 6)}
+    loads = {
+        number: [partition.per_s for partition in partitions if partition.worker == number] for number in range(1, 6)
+    }
     workers = [WorkerSight(number, sum(per_s), len(per_s)) for number, per_s in loads.items()]
     steps = policy.relieve(list(partitions), list(workers), limits)
     again = policy.relieve(list(partitions), list(workers), limits)
-    where = f"{policy!r} for {[one.per_s for one in partitions]} requests/s"
+    where = f"{policy!r} for {[partition.per_s for partition in partitions]} requests/s"
     assert steps == again, f"{where}: {steps}, then {again}"
-    known = {one.number: one for one in partitions}
+    known = {partition.number: partition for partition in partitions}
     touched = [number for step in steps for number in _touched(step)]
     assert len(set(touched)) == len(touched), f"{where}: a partition is touched twice: {steps}"
     for number in touched:

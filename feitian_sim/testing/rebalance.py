@@ -100,8 +100,8 @@ def check_rebalancer(rebalancer: Rebalancer) -> None:
     """Raises AssertionError when ``rebalancer`` breaks the contract of :class:`Rebalancer`."""
     # Once as it is, and once with so little bandwidth that bandwidth limits the plan.
     narrow_bps = _NARROW_CHUNKS * _CHUNK * 8 * SECOND // rebalancer.interval + 1
-    for one in (rebalancer, rebalancer.model_copy(update={"bandwidth": narrow_bps})):
-        _check_on_clusters(one)
+    for variant in (rebalancer, rebalancer.model_copy(update={"bandwidth": narrow_bps})):
+        _check_on_clusters(variant)
 
 
 def _check_on_clusters(rebalancer: Rebalancer) -> None:

@@ -54,8 +54,8 @@ class HistoryRecorder:
         self._doer = doer
         self._weights = [(op, weight) for op, weight in ratios.model_dump(by_alias=True).items() if weight]
         self._total = plain_sum(weight for _, weight in self._weights)
-        self._choices = [context.stream(name, f"client-{one}", "choice") for one in range(config.clients)]
-        self._pauses = [context.stream(name, f"client-{one}", "think") for one in range(config.clients)]
+        self._choices = [context.stream(name, f"client-{client}", "choice") for client in range(config.clients)]
+        self._pauses = [context.stream(name, f"client-{client}", "think") for client in range(config.clients)]
         self._begun = [0] * config.clients
         # Operations of each client that count towards ``operations``.
         self._done = [0] * config.clients

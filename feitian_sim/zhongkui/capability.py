@@ -41,7 +41,7 @@ class Grant:
 
     def check(self) -> None:
         """Raise ValueError for an unknown permission or a bad pattern."""
-        unknown = [one for one in self.permissions if one not in PERMISSIONS]
+        unknown = [permission for permission in self.permissions if permission not in PERMISSIONS]
         if unknown:
             raise ValueError(f"no such permission: {unknown[0]}; there are {', '.join(PERMISSIONS)}")
         for resource in self.resources:
@@ -97,10 +97,10 @@ class Capability:
     def chain(self) -> tuple[Capability, ...]:
         """The capabilities from the root, which Zhongkui signed, down to this one."""
         found: list[Capability] = []
-        one: Capability | None = self
-        while one is not None:
-            found.append(one)
-            one = one.above
+        link: Capability | None = self
+        while link is not None:
+            found.append(link)
+            link = link.above
         return tuple(reversed(found))
 
     def __str__(self) -> str:

@@ -119,7 +119,10 @@ def _widened(link: Capability, above: Capability) -> Reason | None:
         and set(mine.permissions) <= set(theirs.permissions)
         and mine.expires_ns <= theirs.expires_ns
         and mine.not_before_ns >= theirs.not_before_ns
-        and all(any(Pattern.parse(one).is_within(pattern) for pattern in patterns) for one in mine.resources)
+        and all(
+            any(Pattern.parse(resource_pattern).is_within(pattern) for pattern in patterns)
+            for resource_pattern in mine.resources
+        )
         and (link.epoch, link.key_id, link.creator) == (above.epoch, above.key_id, above.creator)
     )
     return None if narrower else Reason.WIDENED

@@ -54,8 +54,8 @@ class Link:
 
     def excess_over(self, other: Link) -> str:
         """A permission or pattern of this link that is missing from ``other``; empty if there is none."""
-        permissions = [one for one in self.permissions if one not in other.permissions]
-        patterns = [one for one in self.resources if not all(map(other.covers, _examples(one)))]
+        permissions = [permission for permission in self.permissions if permission not in other.permissions]
+        patterns = [pattern for pattern in self.resources if not all(map(other.covers, _examples(pattern)))]
         return next(iter(permissions + patterns), "")
 
 

@@ -40,12 +40,12 @@ class Tally:
 
     def __init__(self, scenario: Scenario, fault_kinds: Iterable[str]) -> None:
         configured = scenario.configured()
-        refusing = [one for one in scenario.subsystems if one.name in configured and one.refusals]
-        self._finders = [(one.name, resolved(one.refusals_in)) for one in refusing]
+        refusing = [subsystem for subsystem in scenario.subsystems if subsystem.name in configured and subsystem.refusals]
+        self._finders = [(subsystem.name, resolved(subsystem.refusals_in)) for subsystem in refusing]
         refusals = [
             *(f"kuafu.{kind}" for kind in get_args(ErrorKind) if kind != _NO_CALL),
             *(f"zhongkui.{reason}" for reason in Reason),
-            *(f"{one.name}.{code}" for one in refusing for code in one.refusals),
+            *(f"{subsystem.name}.{code}" for subsystem in refusing for code in subsystem.refusals),
         ]
         self._counts: Counter[Item] = Counter()
         self._counts.update({("faults", kind): 0 for kind in fault_kinds})

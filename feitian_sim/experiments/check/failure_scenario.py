@@ -65,9 +65,9 @@ def text_in_folder(document: dict[str, Any], origin: Loaded, folder: Path) -> st
 
     def moved(value: Any) -> Any:
         if isinstance(value, dict):
-            return {key: moved(one) for key, one in value.items()}
+            return {key: moved(item) for key, item in value.items()}
         if isinstance(value, list):
-            return [moved(one) for one in value]
+            return [moved(item) for item in value]
         if isinstance(value, str):
             # A class of the user is ``file.py:Class``.
             name, colon, rest = value.partition(":")

@@ -35,7 +35,7 @@ def repeated(arena: Arena, seed: int) -> list[str]:
 def _elsewhere(arena: Arena, seed: int) -> str:
     # A hash seed other than this process's.
     mine = os.environ.get("PYTHONHASHSEED", "")
-    variables = environment() | {"PYTHONHASHSEED": next(one for one in _HASH_SEEDS if one != mine)}
+    variables = environment() | {"PYTHONHASHSEED": next(hash_seed for hash_seed in _HASH_SEEDS if hash_seed != mine)}
     command = [sys.executable, "-m", __name__, str(arena.loaded.path), arena.profile, str(seed), *arena.loaded.overrides]
     done = subprocess.run(command, env=variables, capture_output=True, text=True, check=False)
     return done.stdout.strip() if not done.returncode else f"failed: {done.stderr[-200:]}"

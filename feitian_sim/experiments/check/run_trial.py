@@ -109,7 +109,7 @@ def _place_of(error: BaseException) -> str:
     # The error of a SimPy process is raised again, as a copy, by the event loop.
     while type(error.__cause__) is type(error) and error.__cause__ is not None:
         error = error.__cause__
-    frames = [one for one in traceback.extract_tb(error.__traceback__) if "feitian_sim" in one.filename]
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__) if "feitian_sim" in frame.filename]
     where = frames[-1] if frames else traceback.extract_tb(error.__traceback__)[-1]
     file = where.filename[where.filename.rfind("feitian_sim") :]
     return f"{type(error).__name__}: {error} at {file}:{where.lineno} in {where.name}"

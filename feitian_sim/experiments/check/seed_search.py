@@ -71,7 +71,7 @@ class Hunt:
         self.digests[finding.seed] = finding.digest
         if finding.failed:
             self.failed.append(finding)
-            self.failed.sort(key=lambda one: one.seed)
+            self.failed.sort(key=lambda failure: failure.seed)
 
     @property
     def unjudged(self) -> tuple[str, ...]:
@@ -170,11 +170,11 @@ def refuse_idle_invariants(arena: Arena) -> None:
     """Raises ScenarioError when the check names invariants that do not apply to the scenario."""
     written = arena.loaded.scenario.check
     assert written is not None
-    there = [one.id for one in _invariants(arena)]
+    there = [invariant.id for invariant in _invariants(arena)]
     known = known_invariants(arena.loaded.scenario.subsystems)
     idle = [one for one in known if one.is_among(written.invariants or ()) and one.id not in there]
     if idle:
-        needs = "; ".join(f"{one.id} needs {' or '.join(one.needs)}" for one in idle)
+        needs = "; ".join(f"{invariant.id} needs {' or '.join(invariant.needs)}" for invariant in idle)
         text = f"check.invariants names some that have nothing to judge here ({needs}): add that, or leave them out"
         raise ScenarioError(f"{arena.loaded.path}: {text}")
 

@@ -167,7 +167,7 @@ class Shrinker:
         before = self.best
         struck: list[dict[str, Any]] = []
         self._judging(self._arena, before.trial, lambda sim: _record_deviations(sim, struck))
-        others = tuple(one for one in before.trial.faults if one["kind"] not in _MESSAGES)
+        others = tuple(fault for fault in before.trial.faults if fault["kind"] not in _MESSAGES)
         if not self._try(replace(before.trial, faults=(*others, *struck))):
             return
         self._faults()

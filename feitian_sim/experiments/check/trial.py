@@ -89,10 +89,10 @@ class Arena:
         groups = tuple(role for role in _elected_roles(loaded.scenario) if role in hosted)
         crowds = tuple(role for role in (TUBO_ROLE, WORKER_ROLE, APPLICATION_ROLE, NODE_ROLE) if role in hosted)
         where = places(loaded.scenario.cluster, hosted)
-        hosted[PROXY_ROLE] = tuple(one for one in hosted.get(PROXY_ROLE, ()) if one in where.servers)
+        hosted[PROXY_ROLE] = tuple(machine for machine in hosted.get(PROXY_ROLE, ()) if machine in where.servers)
         if not hosted[PROXY_ROLE]:
             del hosted[PROXY_ROLE]
-        self._clients = tuple(one for one in where.machines if one not in where.servers)
+        self._clients = tuple(machine for machine in where.machines if machine not in where.servers)
         self.ground = FaultTargets(
             where.servers,
             hosted,
@@ -315,7 +315,9 @@ def _racks_needed(scenario: Scenario) -> int:
     """Racks that a healthy core needs: one for each replica of a chunk, as far as the cluster has them."""
     if scenario.pangu is None:
         return 0
-    return min(scenario.pangu.replicas, len({one.partition("/")[0] for one in places(scenario.cluster, {}).servers}))
+    return min(
+        scenario.pangu.replicas, len({server.partition("/")[0] for server in places(scenario.cluster, {}).servers})
+    )
 
 
 def _patience_ms(scenario: Scenario) -> float:
@@ -327,9 +329,9 @@ def _patience_ms(scenario: Scenario) -> float:
 def _plain(value: Any) -> Any:
     """The data of a YAML reader as dicts, lists and scalars."""
     if isinstance(value, Mapping):
-        return {str(key): _plain(one) for key, one in value.items()}
+        return {str(key): _plain(item) for key, item in value.items()}
     if isinstance(value, (list, tuple)):
-        return [_plain(one) for one in value]
+        return [_plain(item) for item in value]
     return value
 
 

@@ -224,14 +224,16 @@ class Assessment:
             refused = {method: Finding(method, None, "no fault of the scenario destroys data") for method in methods}
             return Verdict(refused, None, "add disk-fail and machine-loss with their rates")
         findings = {method: self._finding(method) for method in methods}
-        uses_waits = any(one.losses is not None for one in findings.values() if one.method != "plain")
+        uses_waits = any(finding.losses is not None for finding in findings.values() if finding.method != "plain")
         # Failures that meet a running repair wait longer than a probe, at each level.
         doubt = self.waits.uncertainty + self._busy_ratio * (self.table.scheme.fewest_fatal - 1) if uses_waits else 0.0
         findings = judged(findings, self._closed_form(), doubt)
         if self._blocked_share >= _NOTABLE and (note := self._blocked_note()) not in self.notes:
             self.notes.append(note)
         wanted = self.config.method
-        answer = best(findings if wanted == "auto" else {key: one for key, one in findings.items() if key == wanted})
+        answer = best(
+            findings if wanted == "auto" else {key: finding for key, finding in findings.items() if key == wanted}
+        )
         return Verdict(findings, answer, "" if answer else self._remedy(findings))
 
     def bottleneck(self, method: Method | None) -> Bottleneck | None:
@@ -316,7 +318,9 @@ class Assessment:
         """The caveat for lost racks whose pieces are restored on racks that have one already; empty if none are."""
         racks, width = self.runs.layout.view.rack, self.table.scheme.width
         count = len(np.unique(racks[self._spares.servers]))
-        loses_racks = any(one.unit == "rack" and one.effect == "loss" and not one.times_s for one in self.faults.sources)
+        loses_racks = any(
+            source.unit == "rack" and source.effect == "loss" and not source.times_s for source in self.faults.sources
+        )
         if (
             self._assumes_spares
             or not loses_racks
@@ -328,7 +332,7 @@ class Assessment:
 
     def _stuck(self) -> str:
         """The caveat for repairs pending at the end of every run beyond what chance explains; empty if none are."""
-        waiting = min((one.open_repairs for one in self.outcomes), default=0)
+        waiting = min((outcome.open_repairs for outcome in self.outcomes), default=0)
         ends_in_repair = any(
             self.horizon_s - source.times_s[-1] < self.horizon_s / BINS
             for source in self.faults.sources
@@ -441,8 +445,10 @@ class Assessment:
         if plain is None or plain.losses is None:
             return "plain simulation serves, without durability.repair"
         seen = plain.losses.effective
-        rare = [one.losses for one in findings.values() if one.method != "plain" and one.losses is not None]
-        if not seen and sum(one.effective >= FEWEST_EFFECTIVE for one in rare) > 1:
+        rare = [
+            finding.losses for finding in findings.values() if finding.method != "plain" and finding.losses is not None
+        ]
+        if not seen and sum(losses.effective >= FEWEST_EFFECTIVE for losses in rare) > 1:
             return "the two methods for rare losses contradict each other; another --seed shows whether that is chance"
         runs = math.ceil(1.2 * len(self.outcomes) * FEWEST_EFFECTIVE / max(seen, 1.0))
         return f"plain simulation serves with {'about' if seen else 'more than'} {runs:,} runs: --runs {runs}"

@@ -106,7 +106,7 @@ def any_loss(hazard: Amount) -> Amount:
 
 def falling(amount: Amount, function: Callable[[float], float]) -> Amount:
     """Apply to an amount a decreasing function that is infinite at zero."""
-    value, low, high = (function(one) if one else math.inf for one in (amount.value, amount.high, amount.low))
+    value, low, high = (function(point) if point else math.inf for point in (amount.value, amount.high, amount.low))
     return Amount(value, low, high, amount.effective)
 
 
@@ -120,14 +120,16 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
     usd = falling(usable, lambda ratio: usd_per_year(cluster) / usable_tb(cluster, ratio))
     found = {}
     if outcomes:
-        read = _over_runs([one.read_bytes * per_year for one in outcomes])
+        read = _over_runs([outcome.read_bytes * per_year for outcome in outcomes])
         found = {
-            "durability.unavailable_s": _over_runs([one.unavailable_s * per_year for one in outcomes]),
+            "durability.unavailable_s": _over_runs([outcome.unavailable_s * per_year for outcome in outcomes]),
             "durability.repair_bytes": read,
-            "durability.cross_rack_bytes": _over_runs([one.cross_rack_bytes * per_year for one in outcomes]),
+            "durability.cross_rack_bytes": _over_runs([outcome.cross_rack_bytes * per_year for outcome in outcomes]),
         }
-        if any(one.repaired_pieces for one in outcomes):
-            found["durability.recovery_s"] = _over_runs([one.recovery_mean_s for one in outcomes if one.repaired_pieces])
+        if any(outcome.repaired_pieces for outcome in outcomes):
+            found["durability.recovery_s"] = _over_runs(
+                [outcome.recovery_mean_s for outcome in outcomes if outcome.repaired_pieces]
+            )
         if cluster.costs.moved_tb_usd:
             usd += read * (cluster.costs.moved_tb_usd / layout.data_bytes)
     fill = Amount.exact(assessment.fill_ratio)

@@ -18,7 +18,7 @@ _TOGETHER_NS = 120 * SECOND
 
 def plain_losses(runs: Sequence[Outcome]) -> Losses:
     """The mean losses of a run. The effective sample is the number of incidents, or less where their sizes differ."""
-    incidents = np.array([one for run in runs for one in _incidents(run)], dtype=np.float64).reshape(-1, 2)
+    incidents = np.array([incident for run in runs for incident in _incidents(run)], dtype=np.float64).reshape(-1, 2)
     hit = sum(bool(run.losses) for run in runs)
     chance = Amount(hit / len(runs), *wilson(hit, len(runs)), len(incidents))
     amounts = [_total(sizes) * (1 / len(runs)) for sizes in (np.ones(len(incidents)), *incidents.T)]

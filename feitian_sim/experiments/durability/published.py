@@ -73,21 +73,27 @@ class Estimator:
             runs = last.runs
         del last
         assessment = self._last = Assessment(loaded, runs=runs)
-        methods = [method for method in NAMES if any(one.method == method and one.figure in OF_LOSSES for one in wanted)]
+        methods = [
+            method
+            for method in NAMES
+            if any(estimate.method == method and estimate.figure in OF_LOSSES for estimate in wanted)
+        ]
         findings = assessment.verdict(methods).findings if methods else {}
         placed, layout = assessment.runs.layout, None
         found = []
-        for one in wanted:
-            if one.method == "layout":
+        for estimate in wanted:
+            if estimate.method == "layout":
                 layout = layout or Layout(placed.view, placed.servers(), assessment.table.lengths.astype(np.int64))
-                found.append(Estimated(Amount.exact(float(_OF_LAYOUT[one.figure](layout))), "count of the layout"))
-            elif one.figure in _OF_RUNS:
-                values = np.array([_OF_RUNS[one.figure](outcome) for outcome in assessment.outcomes], dtype=np.float64)
+                found.append(Estimated(Amount.exact(float(_OF_LAYOUT[estimate.figure](layout))), "count of the layout"))
+            elif estimate.figure in _OF_RUNS:
+                values = np.array(
+                    [_OF_RUNS[estimate.figure](outcome) for outcome in assessment.outcomes], dtype=np.float64
+                )
                 found.append(Estimated(Amount.mean_of(values, len(values)) if len(values) else None, NAMES["plain"]))
-            elif (finding := findings[one.method]).refused or finding.losses is None:
-                found.append(Estimated(None, f"{NAMES[one.method]}, refused: {finding.refused}"))
+            elif (finding := findings[estimate.method]).refused or finding.losses is None:
+                found.append(Estimated(None, f"{NAMES[estimate.method]}, refused: {finding.refused}"))
             else:
-                found.append(Estimated(_of_losses(one.figure, finding.losses, assessment), NAMES[one.method]))
+                found.append(Estimated(_of_losses(estimate.figure, finding.losses, assessment), NAMES[estimate.method]))
         return found
 
 

@@ -39,7 +39,7 @@ class DurabilityResults:
         """The table of the command, as text: a row for each metric and a column for each variant."""
         import pandas as pd
 
-        columns = ["", *(one["label"] for one in self.document["variants"])]
+        columns = ["", *(variant["label"] for variant in self.document["variants"])]
         return pd.DataFrame(table_rows(self.document), columns=columns).set_index("")
 
     @property

@@ -65,13 +65,13 @@ def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda 
         except (ScenarioError, SimulatedError) as error:
             failed.append({"label": label, "axes": dict(point.values), "reason": str(error)})
     if not done:
-        reasons = dict.fromkeys(one["reason"] for one in failed)
+        reasons = dict.fromkeys(failure["reason"] for failure in failed)
         raise ScenarioError("\n".join(reasons if len(reasons) == 1 else (f"{o['label']}: {o['reason']}" for o in failed)))
     reaching = sorted(
-        (one for one in done if one["reaches_target"] == "yes"),
-        key=lambda one: (one["figures"]["durability.usd_per_tb_year"]["value"], one["label"]),
+        (variant for variant in done if variant["reaches_target"] == "yes"),
+        key=lambda variant: (variant["figures"]["durability.usd_per_tb_year"]["value"], variant["label"]),
     )
-    numbers = json.dumps([[one["figures"], one["methods"]] for one in done], sort_keys=True)
+    numbers = json.dumps([[variant["figures"], variant["methods"]] for variant in done], sort_keys=True)
     return {
         "schema_version": manifest.SCHEMA_VERSION,
         "scenario": base.scenario.name,
@@ -81,7 +81,8 @@ def assessed(path: Path, options: Options, tell: Callable[[str], None] = lambda 
         "digest": blake2b(numbers.encode(), digest_size=16).hexdigest(),
         "axes": {key: list(values) for key, values in axes.items()},
         "metrics": [
-            {"name": one.name, "words": one.words, "unit": one.unit, "definition": one.definition} for one in FIGURES
+            {"name": metric.name, "words": metric.words, "unit": metric.unit, "definition": metric.definition}
+            for metric in FIGURES
         ],
         "variants": done,
         "failed": failed,
@@ -203,7 +204,7 @@ def study(
                 status="finished", began=began, records=(), name=base.scenario.name, seed=base.scenario.seed,
                 runs=base.scenario.runs, axes=document["axes"], config_hash=base.config_hash, inputs=dict(base.inputs),
                 scenario_file=str(path.absolute()), base_dir=str(base.base_dir.absolute()),
-                data_dirs=[str(one.absolute()) for one in options.data],
+                data_dirs=[str(data_dir.absolute()) for data_dir in options.data],
             )  # fmt: skip
             stored = base.resolved_data()
             written["resolved_overrides"] = [resolved_overrides(stored, loaded.scenario) for _, loaded in variants]
@@ -222,7 +223,7 @@ def repeated_digest(folder: Path, about: Mapping[str, Any]) -> str:
 
 
 def _write_csv(path: Path, document: Mapping[str, Any]) -> None:
-    units = {one["name"]: one["unit"] for one in document["metrics"]}
+    units = {metric["name"]: metric["unit"] for metric in document["metrics"]}
     with text_file(path.parent, path.name) as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(
@@ -230,7 +231,7 @@ def _write_csv(path: Path, document: Mapping[str, Any]) -> None:
         )
         for variant in document["variants"]:
             for name, cell in variant["figures"].items():
-                numbers = ["inf" if one is None else one for one in (cell["value"], *cell["interval"])]
+                numbers = ["inf" if number is None else number for number in (cell["value"], *cell["interval"])]
                 left_out = variant["left_out"] if cell["method"] in ("counting", "biasing") else ""
                 samples = cell["effective_samples"] or "inf"
                 writer.writerow(

@@ -41,7 +41,7 @@ def cell_words(metric: Part, figures: Part, left_out: str = "") -> str:
     factor, unit = _unit(metric, value)
     is_nines = metric["name"] == "durability.nines"
     shown, low, high = (
-        "?" if one is None else f"{one:.2f}" if is_nines else _short(one / factor) for one in (value, *ends)
+        "?" if number is None else f"{number:.2f}" if is_nines else _short(number / factor) for number in (value, *ends)
     )
     if is_bound:
         end, sign = _BOUNDS[metric["name"]]
@@ -55,7 +55,7 @@ def _unit(metric: Part, value: float) -> tuple[float, str]:
     units = _UNITS.get(metric["unit"])
     if units is None:
         return 1.0, ""
-    factor, name = next((one for one in units if value >= one[0]), units[-1])
+    factor, name = next((scale for scale in units if value >= scale[0]), units[-1])
     return factor, f" {name}"
 
 
@@ -71,18 +71,18 @@ def table_rows(document: Part) -> list[tuple[str, ...]]:
     """A row for each metric, with a cell for each variant; then the method and its effective sample size."""
     variants = document["variants"]
     rows = [
-        (metric["words"], *(cell_words(metric, one["figures"], one["left_out"]) for one in variants))
+        (metric["words"], *(cell_words(metric, variant["figures"], variant["left_out"]) for variant in variants))
         for metric in document["metrics"]
-        if any(metric["name"] in one["figures"] for one in variants) or metric is document["metrics"][0]
+        if any(metric["name"] in variant["figures"] for variant in variants) or metric is document["metrics"][0]
     ]
     of_losses = sum(metric["words"] in (row[0] for row in rows) for metric in document["metrics"][:5])
     rows[of_losses:of_losses] = [
-        ("  method", *(METHODS.get(one["method"], "refused") for one in variants)),
+        ("  method", *(METHODS.get(variant["method"], "refused") for variant in variants)),
         (
             "  effective samples",
-            *(samples_words(one["methods"][one["method"]]) if one["method"] else "-" for one in variants),
+            *(samples_words(variant["methods"][variant["method"]]) if variant["method"] else "-" for variant in variants),
         ),
-        ("  agrees with", *(_witnesses(one) for one in variants)),
+        ("  agrees with", *(_witnesses(variant) for variant in variants)),
     ]
     return rows + _bottleneck_rows(variants)
 
@@ -106,29 +106,29 @@ def samples_words(method: Part) -> str:
 
 def _witnesses(variant: Part) -> str:
     others = [
-        METHODS[name] + (" (a bound)" if one["left_out"] else "")
-        for name, one in variant["methods"].items()
-        if name != variant["method"] and not one["refused"]
+        METHODS[name] + (" (a bound)" if finding["left_out"] else "")
+        for name, finding in variant["methods"].items()
+        if name != variant["method"] and not finding["refused"]
     ]
     return ", ".join(others) if others and variant["method"] else "-"
 
 
 def remarks(document: Part) -> list[str]:
     """Remarks beside the table: variants that failed, rejected results, bounds and notes."""
-    lines = [f"failed: {one['label']}: {one['reason']}" for one in document["failed"]]
+    lines = [f"failed: {failure['label']}: {failure['reason']}" for failure in document["failed"]]
     said: dict[str, list[str]] = {}
-    for one in document["variants"]:
-        own = [f"note: {note}" for note in one["notes"]]
-        if one["left_out"]:
-            own.append(f"only a bound: {METHODS[one['method']]} leaves out {one['left_out']}")
-        if one["method"] is None:
+    for variant in document["variants"]:
+        own = [f"note: {note}" for note in variant["notes"]]
+        if variant["left_out"]:
+            own.append(f"only a bound: {METHODS[variant['method']]} leaves out {variant['left_out']}")
+        if variant["method"] is None:
             reasons: dict[str, list[str]] = {}
-            for name, found in one["methods"].items():
+            for name, found in variant["methods"].items():
                 reasons.setdefault(found["refused"], []).append(METHODS[name])
             refused = [f"{', '.join(names)}: {reason}" for reason, names in reasons.items() if reason]
-            own.append(f"refused: {'; '.join(refused)}. Remedy: {one['remedy']}")
+            own.append(f"refused: {'; '.join(refused)}. Remedy: {variant['remedy']}")
         for words in own:
-            said.setdefault(words, []).append(one["label"])
+            said.setdefault(words, []).append(variant["label"])
     everywhere = len(document["variants"])
     return lines + [
         words if len(labels) == everywhere else f"{'; '.join(labels)}: {words}" for words, labels in said.items()
@@ -192,8 +192,10 @@ def target_words(document: Part) -> str:
     target = document["target"]
     if target is None:
         return ""
-    usd = {one["label"]: one["figures"]["durability.usd_per_tb_year"]["value"] for one in document["variants"]}
+    usd = {
+        variant["label"]: variant["figures"]["durability.usd_per_tb_year"]["value"] for variant in document["variants"]
+    }
     reached = "; ".join(f"{label} ({usd[label]:.2f} USD)" for label in target["reached_by"])
     words = f"{target['nines']:g} nines are reached by" + (f", cheapest first: {reached}" if reached else " no variant")
-    uncertain = [one["label"] for one in document["variants"] if one["reaches_target"] == "uncertain"]
+    uncertain = [variant["label"] for variant in document["variants"] if variant["reaches_target"] == "uncertain"]
     return words + (f". Uncertain: {'; '.join(uncertain)}" if uncertain else "")

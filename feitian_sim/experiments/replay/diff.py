@@ -78,7 +78,7 @@ def diff(first: str | Path, second: str | Path, listener: Listener | None = None
         window = window_of(stored[0].checkpoints, stored[1].checkpoints)
         if window is None:
             continue
-        read = tuple(_lines(side, number, one, window, listener) for side, one in zip(sides, stored, strict=True))
+        read = tuple(_lines(side, number, events, window, listener) for side, events in zip(sides, stored, strict=True))
         divergence = located(window, (read[0], read[1]), (stored[0].facts, stored[1].facts))
         fact = first_fact(stored[0].facts, stored[1].facts)
         return Diff(sides[0].name, _directories(sides), len(pairs), number, divergence, fact, tuple(_remarks(sides)))

@@ -139,12 +139,12 @@ def _by_event(facts: Iterable[FactLine], window: Window) -> dict[int, list[str]]
 
 def first_fact(first: Iterable[FactLine], second: Iterable[FactLine]) -> FactDivergence | None:
     """The first canonical fact that differs; None when all are equal."""
-    for one, other in zip_longest(_instants(first), _instants(second)):
-        if one is None or other is None:
-            return FactDivergence(one[0] if one else None, other[0] if other else None)
-        if one[0].time_ns != other[0].time_ns:
-            return FactDivergence(one[0], other[0])
-        missing, added = _only(one, other), _only(other, one)
+    for instant, other in zip_longest(_instants(first), _instants(second)):
+        if instant is None or other is None:
+            return FactDivergence(instant[0] if instant else None, other[0] if other else None)
+        if instant[0].time_ns != other[0].time_ns:
+            return FactDivergence(instant[0], other[0])
+        missing, added = _only(instant, other), _only(other, instant)
         if missing or added:
             return FactDivergence(missing, added)
     return None
@@ -154,10 +154,10 @@ def _instants(facts: Iterable[FactLine]) -> Iterator[list[FactLine]]:
     return (list(group) for _, group in groupby(facts, key=attrgetter("time_ns")))
 
 
-def _only(one: list[FactLine], other: list[FactLine]) -> FactLine | None:
+def _only(facts: list[FactLine], other: list[FactLine]) -> FactLine | None:
     """The first fact of the first list that is missing from ``other``, or occurs there fewer times."""
     left = Counter(fact.line for fact in other)
-    for fact in one:
+    for fact in facts:
         if not left[fact.line]:
             return fact
         left[fact.line] -= 1

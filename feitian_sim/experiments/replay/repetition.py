@@ -32,7 +32,7 @@ def made(results: Results) -> list[Made]:
         return [
             Made((), number, digest, run_folder(runs / BASE, number)) for number, digest in enumerate(results.digests)
         ]
-    failed = [(one["axes"], one["run"]) for one in results.document["failed"]]
+    failed = [(failure["axes"], failure["run"]) for failure in results.document["failed"]]
     points = points_of(axes)
     settings = dict(zip(points, results.manifest.get("resolved_overrides", ()), strict=False))
     finished = (
@@ -65,10 +65,10 @@ def all_loaded_again(results: Results, points: Iterable[tuple[str, ...]]) -> lis
     return load_stored(path, points, results.seed, recorded_dirs(results.manifest), results.manifest.get("inputs", ()))
 
 
-def check_repeated(results: Results, one: Made, digest: str) -> None:
+def check_repeated(results: Results, run: Made, digest: str) -> None:
     """Raise EnvironmentRefusal if the repetition of a run has another digest."""
-    if digest != one.digest:
+    if digest != run.digest:
         raise EnvironmentRefusal(
-            f"{results.directory} cannot be repeated: its digest was {one.digest}, now it is {digest}; the "
+            f"{results.directory} cannot be repeated: its digest was {run.digest}, now it is {digest}; the "
             "code, or a file that the scenario reads, has changed since: run the scenario again, or use the code of then"
         )

@@ -84,18 +84,18 @@ def why(directory: str | Path, asked: Asked, name: str, run: int = 0, listener: 
     Raises ScenarioError for what did not happen, and EnvironmentRefusal for a run that cannot be repeated.
     """
     results = Results(directory)
-    one = chosen(results, run)
-    lookup = FactLookup(one.folder)
+    stored_run = chosen(results, run)
+    lookup = FactLookup(stored_run.folder)
     if asked == "fact":
         told = lookup.fact(name)
     elif asked == "request":
         told = lookup.request(name)
     else:
         told = lookup.last_about(asked, name)
-    loaded, causes = loaded_again(results, one.overrides), Causes()
+    loaded, causes = loaded_again(results, stored_run.overrides), Causes()
     reporter = ProgressReporter(listener, 1, loaded.scenario.duration / SECOND)
-    done = run_once(loaded, one.number, reporter, 0, causes=causes)
-    check_repeated(results, one, done.record.digest)
+    done = run_once(loaded, stored_run.number, reporter, 0, causes=causes)
+    check_repeated(results, stored_run, done.record.digest)
     fields = done.facts.row(*told)
     step = causes.told[told.kind][told.row]
     now_ns = causes.times[step]
@@ -167,8 +167,8 @@ def _root(step: Step, results: Results, loaded: Loaded) -> str:
 
 def _line_of(fault: str, results: Results, loaded: Loaded) -> str:
     """The file and line of a fault: as the manifest recorded them, else in the resolved scenario."""
-    for position, one in enumerate(loaded.scenario.faults):
-        if fault in (one.name, f"f{position}-{one.kind}"):
+    for position, configured in enumerate(loaded.scenario.faults):
+        if fault in (configured.name, f"f{position}-{configured.kind}"):
             for lines in (results.manifest.get("fault_lines", ()), loaded.fault_lines):
                 if position < len(lines) and lines[position]:
                     return f" ({lines[position]})"

@@ -56,18 +56,18 @@ class FactLookup:
         """The request called ``load:row``, or ``row`` where only one load has requests."""
         load, _, row = name.rpartition(":")
         loads = self.requests()
-        named = [one for one in loads if one.load == load] if load else loads
+        named = [entry for entry in loads if entry.load == load] if load else loads
         if not loads:
             raise ScenarioError("no request of a load has ended in this run")
         if not named:
-            raise ScenarioError(f"no load {load!r} has requests{suggestion(load, [one.load for one in loads])}")
-        found = [one for one in named if row.isdigit() and int(row) in one.rows]
+            raise ScenarioError(f"no load {load!r} has requests{suggestion(load, [entry.load for entry in loads])}")
+        found = [entry for entry in named if row.isdigit() and int(row) in entry.rows]
         if len(found) == 1:
             return Told(found[0].kind, int(row))
         if found:
-            names = ", ".join(f"{one.load}:{row}" for one in found)
+            names = ", ".join(f"{entry.load}:{row}" for entry in found)
             raise ScenarioError(f"request {row}: several loads have one, name one of {names}")
-        there = "; ".join(f"{one.rows[0]} to {one.rows[-1]} of load {one.load} ({one.kind})" for one in named)
+        there = "; ".join(f"{entry.rows[0]} to {entry.rows[-1]} of load {entry.load} ({entry.kind})" for entry in named)
         raise ScenarioError(f"request {name} did not happen; the run has requests {there}")
 
     def requests(self) -> list[LoadRequests]:
@@ -123,7 +123,7 @@ class FactLookup:
                 one = float(columns["time_s"][row]), not names.isdisjoint(("ran_s", "start_s")), Told(kind, row)
                 latest = one if latest is None else max(latest, one)
         if latest is None:
-            there = f"; the run tells of {shortened([str(one) for one in sorted(known)], 8)}" if known else ""
+            there = f"; the run tells of {shortened([str(value) for value in sorted(known)], 8)}" if known else ""
             raise ScenarioError(f"nothing happened to {field} {name}{there}")
         return latest[2]
 

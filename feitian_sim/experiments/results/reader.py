@@ -187,7 +187,7 @@ class Kept:
         path = self._directory / "manifest.json"
         if not path.is_file():
             raise EnvironmentRefusal(f"{self._directory} no longer exists: run the scenario again")
-        mine, there = (one.get("digest") for one in (self.json("manifest.json"), _json(path)))
+        mine, there = (manifest.get("digest") for manifest in (self.json("manifest.json"), _json(path)))
         if mine != there:
             raise EnvironmentRefusal(
                 f"{self._directory} has changed since it was opened (digest {there}, not {mine}): "

@@ -105,7 +105,7 @@ def rollouts_of(tables: Tables) -> tuple[RolloutHistory, ...]:
                 versions=_versions(row["versions"]), began_s=at_s, ended_s=at_s, outcome="refused", reason=row["reason"]
             )
         )
-    return tuple(sorted(found, key=lambda one: one.began_s))
+    return tuple(sorted(found, key=lambda rollout: rollout.began_s))
 
 
 def open_gate(tables: Tables) -> OpenGate | None:
@@ -183,11 +183,11 @@ class _Machines:
         all_have = role.endswith(PACKAGE) and not following["is_back"]
         lacking = []
         for machine in batch["machines"].split():
-            installed = [one for one in self._installed.get((machine, role), ()) if one[0] <= until_s]
-            had = [self._first.get(role, ""), *(one for _, one in installed)]
+            installed = [install for install in self._installed.get((machine, role), ()) if install[0] <= until_s]
+            had = [self._first.get(role, ""), *(installed_version for _, installed_version in installed)]
             # Several versions of a package can coexist.
             if version in (had if role.endswith(PACKAGE) else had[-1:]):
-                got_s = max([got_s, *(time_s for time_s, one in installed if one == version)])
+                got_s = max([got_s, *(time_s for time_s, installed_version in installed if installed_version == version)])
             elif not all_have or away.get(machine, False):
                 lacking.append(machine)
         got = len(batch["machines"].split()) - len(lacking)
@@ -200,8 +200,8 @@ class _Machines:
 
 def reached(batches: Sequence[BatchHistory]) -> str:
     """Number of machines of some batches that got the version, as ``50 of 60, 10 away``."""
-    machines, got = sum(len(one.machines) for one in batches), sum(one.got for one in batches)
-    away = sum(one.away for one in batches)
+    machines, got = sum(len(batch.machines) for batch in batches), sum(batch.got for batch in batches)
+    away = sum(batch.away for batch in batches)
     return f"{machines if got == machines else f'{got} of {machines}'}{f', {away} away' if away else ''}"
 
 

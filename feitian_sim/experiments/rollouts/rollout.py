@@ -80,7 +80,7 @@ class Kept(BaseModel):
     @property
     def is_paused(self) -> bool:
         """Whether the run ended while a rollout was paused."""
-        return any(one.outcome == "paused" for one in self.rollouts)
+        return any(rollout.outcome == "paused" for rollout in self.rollouts)
 
 
 @dataclass(frozen=True, slots=True)
@@ -167,7 +167,7 @@ def taken_up(source: Source, render: Render | None, listener: Listener | None) -
 
 def offered_answers(kept: Kept) -> dict[Answer, str]:
     """The answers that make sense now, each with the reason why it would be rejected, or an empty string."""
-    last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
+    last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     if last is None:
         return {}
     back = _no_way_back(kept, last)
@@ -186,8 +186,8 @@ def last_plan(source: Source, kept: Kept) -> tuple[Batch, ...]:
     if not kept.rollouts:
         return ()
     last = kept.rollouts[-1]
-    before = [one for one in planned(scenario, scenario.dayu).rollouts if one.at_ns <= last.began_s * SECOND]
-    alike = [one for one in before if not last.versions or dict(one.versions) == last.versions]
+    before = [rollout for rollout in planned(scenario, scenario.dayu).rollouts if rollout.at_ns <= last.began_s * SECOND]
+    alike = [rollout for rollout in before if not last.versions or dict(rollout.versions) == last.versions]
     return alike[-1].batches if alike else ()
 
 
@@ -264,13 +264,17 @@ def _with_answers(kept: Kept, answers: Sequence[Answer]) -> Kept:
 def _no_way_back(kept: Kept, rollout: RolloutHistory) -> str:
     """Why a rollout cannot be rolled back; empty if it can."""
     releases = DayuConfig.model_validate(kept.scenario["dayu"]).releases
-    lasting = (one for one in releases if not one.way_back and rollout.versions.get(one.module) == one.version)
-    return next((f"{one.module} {one.version} has no way back" for one in lasting), "")
+    lasting = (
+        release
+        for release in releases
+        if not release.way_back and rollout.versions.get(release.module) == release.version
+    )
+    return next((f"{release.module} {release.version} has no way back" for release in lasting), "")
 
 
 def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
     """Add a command at the end of the run, and extend the run by the time that the command should take."""
-    last = next((one for one in reversed(kept.rollouts) if one.outcome != "refused"), None)
+    last = next((rollout for rollout in reversed(kept.rollouts) if rollout.outcome != "refused"), None)
     loaded = source.load(kept.orders)
     scenario = loaded.scenario
     config = scenario.dayu
@@ -280,9 +284,9 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
         order = f"kind: {'resume' if answer == 'go' else answer}, {order}"
     elif last is not None and last.outcome == "done" and last.versions and answer == "rollback":
         before = dict.fromkeys(last.versions, config.version)
-        for one in kept.rollouts[: kept.rollouts.index(last)]:
-            if one.outcome == "done":
-                before |= {module: version for module, version in one.versions.items() if module in before}
+        for rollout in kept.rollouts[: kept.rollouts.index(last)]:
+            if rollout.outcome == "done":
+                before |= {module: version for module, version in rollout.versions.items() if module in before}
         versions = ", ".join(f"{module}: '{version}'" for module, version in before.items())
         order = f"kind: upgrade, {order}, versions: {{{versions}}}"
     else:
@@ -291,7 +295,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
             f"no gate is open, and {state}: there is nothing to answer with {answer}; "
             f"remove {_folder(source, loaded)} to begin anew"
         )
-    longest_ns = max([one.least_ns for one in planned(scenario, config).rollouts])
+    longest_ns = max([rollout.least_ns for rollout in planned(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.began_s) * SECOND)
     orders = (
         f"dayu.orders[{len(config.orders)}]={{{order}}}",

@@ -76,7 +76,7 @@ class LocalEngine:
             while running:
                 done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
                 raise_if_requested()
-                for future in sorted(done, key=lambda one: running[one]):
+                for future in sorted(done, key=lambda finished: running[finished]):
                     slot, number = running.pop(future)
                     try:
                         outcome: Outcome | None = _result(future)
@@ -137,7 +137,7 @@ class DaskEngine:
             while running:
                 done, _ = wait(running, timeout=_LOOK_EVERY_S, return_when=FIRST_COMPLETED)
                 raise_if_requested()
-                for future in sorted(done, key=lambda one: running[one]):
+                for future in sorted(done, key=lambda finished: running[finished]):
                     number = running.pop(future)
                     yield number, _seen_here(tasks[number], _of_same_code(future))
         finally:

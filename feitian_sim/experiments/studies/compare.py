@@ -109,12 +109,12 @@ def _more_runs(study: Study, found: Found, precision: Precision) -> int:
     if metric is None:
         return study.run_count
     values = [[run[metric] for run in comparison.runs[label].values() if metric in run] for label in comparison.labels]
-    known = [one for one in values if len(one) >= 2]
+    known = [sample for sample in values if len(sample) >= 2]
     if not known:
         raise ScenarioError(
             f"{metric} was measured in fewer than two runs, so it has no precision: choose another metric with --of"
         )
-    needed = max(runs_needed(one, precision.ratio) for one in known)
+    needed = max(runs_needed(sample, precision.ratio) for sample in known)
     # An estimate from a few runs is itself uncertain: at most three times as many at once.
     return min(needed, 3 * study.run_count, precision.most_runs)
 
@@ -138,16 +138,16 @@ def compare_results(directories: Sequence[Path]) -> Comparison:
     results = [Results(directory) for directory in directories]
     labels = _labels(results)
     records: list[tuple[str, RunRecord]] = []
-    for label, one in zip(labels, results, strict=True):
-        if one.manifest.get("axes"):
-            raise EnvironmentRefusal(f"{one.directory} is a sweep: name results of `feitian run`")
-        found = [read_record(folder) for folder in sorted(one.directory.glob(f"runs/{BASE}/run=*"))]
+    for label, result in zip(labels, results, strict=True):
+        if result.manifest.get("axes"):
+            raise EnvironmentRefusal(f"{result.directory} is a sweep: name results of `feitian run`")
+        found = [read_record(folder) for folder in sorted(result.directory.glob(f"runs/{BASE}/run=*"))]
         records += [(label, record) for record in found if record is not None]
-    if len({one.seed for one in results}) > 1:
+    if len({result.seed for result in results}) > 1:
         # Runs of different seeds are independent and are not paired.
         records = [(label, _renumbered(record, 10**6 * labels.index(label))) for label, record in records]
     comparison = comparison_of(records, labels, labels[0], summaries.units_of(tuple(library())))
-    return replace(comparison, verdicts={label: _verdicts(one) for label, one in zip(labels, results, strict=True)})
+    return replace(comparison, verdicts={label: _verdicts(result) for label, result in zip(labels, results, strict=True)})
 
 
 def _verdicts(results: Results) -> list[summaries.Verdict]:
@@ -163,13 +163,13 @@ def _verdicts(results: Results) -> list[summaries.Verdict]:
 
 
 def _labels(results: Sequence[Results]) -> list[str]:
-    names: list[str] = [one.name for one in results]
+    names: list[str] = [result.name for result in results]
     if len(dict.fromkeys(names)) == len(names):
         return names
-    folders = [one.directory.name for one in results]
+    folders = [result.directory.name for result in results]
     if len(dict.fromkeys(folders)) == len(folders):
         return folders
-    return [str(one.directory) for one in results]
+    return [str(result.directory) for result in results]
 
 
 def _renumbered(record: RunRecord, by: int) -> RunRecord:

@@ -265,7 +265,7 @@ def _cell_row(cell: Cell, baseline: Cell | None) -> dict[str, Any]:
     row: dict[str, Any] = {
         "value": plain(cell.estimate.value),
         "at_least": isinstance(cell.estimate.value, AtLeast),
-        "interval": None if cell.estimate.interval is None else [plain(one) for one in cell.estimate.interval],
+        "interval": None if cell.estimate.interval is None else [plain(bound) for bound in cell.estimate.interval],
         "runs": cell.estimate.runs,
     }
     if cell.difference is not None and baseline is not None:

@@ -53,9 +53,9 @@ def difference(name: str, ours: Sequence[float], baseline: Sequence[float], vari
 
     Where values are lower bounds, the interval covers all possible differences, and may be unbounded.
     """
-    pairs = [float(one) - float(other) for one, other in zip(ours, baseline, strict=True)]
-    least = [float(one) - most(other) for one, other in zip(ours, baseline, strict=True)]
-    greatest = [most(one) - float(other) for one, other in zip(ours, baseline, strict=True)]
+    pairs = [float(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
+    least = [float(our_value) - most(other) for our_value, other in zip(ours, baseline, strict=True)]
+    greatest = [most(our_value) - float(other) for our_value, other in zip(ours, baseline, strict=True)]
     if least != greatest:
         edges = [difference(name, edge, [0.0] * len(edge), variants) for edge in (least, greatest)]
         low = -math.inf if edges[0].low is None else edges[0].low

@@ -75,7 +75,7 @@ def placed(
             low_fill = low_fill_warning(_config_of(loaded), loaded.scenario.cluster, _DEPEND_ON_FILL)
             done.append(Placed(label, found, (*warnings_of(found), *filter(None, [low_fill]))))
     if not done:
-        raise ScenarioError("\n".join(f"{one.label}: {one.reason}" for one in failed))
+        raise ScenarioError("\n".join(f"{failure.label}: {failure.reason}" for failure in failed))
     return done, failed
 
 

@@ -201,12 +201,12 @@ def study_of(
         folders,
         base,
         tuple(points),
-        hashes=tuple(one.run_hash for one in loaded),
-        policies=tuple({part.reference: part for one in (base, *loaded) for part in one.policies}.values()),
+        hashes=tuple(variant.run_hash for variant in loaded),
+        policies=tuple({part.reference: part for variant in (base, *loaded) for part in variant.policies}.values()),
         inputs={name: file for variant in (base, *loaded) for name, file in variant.portable_inputs.items()},
         input_names=tuple(sorted({name for variant in (base, *loaded) for name in variant.inputs})),
         origin=path,
-        resolved_overrides=tuple(resolved_overrides(stored, one.scenario) for one in loaded),
+        resolved_overrides=tuple(resolved_overrides(stored, variant.scenario) for variant in loaded),
         baseline=_position(points, baseline),
     )
 
@@ -236,7 +236,7 @@ def planned(folder: Path) -> Study:
             f"{folder}: its scenario file {origin} is missing: restore it, or start again with feitian {plan['kind']}"
         )
     study = study_of(plan["kind"], path, plan["overrides"], axes, plan["seed"], plan["runs"], data)
-    if [one["run_hash"] for one in plan["points"]] != list(study.hashes):
+    if [planned_point["run_hash"] for planned_point in plan["points"]] != list(study.hashes):
         raise EnvironmentRefusal(
             f"{folder} cannot be continued: {path}, or a file that it names, has changed since: restore it, or start "
             f"again with feitian {plan['kind']}"

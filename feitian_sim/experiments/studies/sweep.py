@@ -344,7 +344,9 @@ def _write(study: Study, folder: Building, found: Found, began: Began, status: s
             "runs": base.scenario.runs,
             "axes": {key: list(given) for key, given in axes.items()},
             "resolved_overrides": [list(settings) for settings in study.resolved_overrides],
-            "cpu_seconds_of_points": [{**dict(point.values), "cpu_seconds": one.cpu_seconds} for point, one in records],
+            "cpu_seconds_of_points": [
+                {**dict(point.values), "cpu_seconds": record.cpu_seconds} for point, record in records
+            ],
             "sim_duration_s": base.scenario.duration / SECOND,
         }
         written = document(status=status, began=began, records=[record for _, record in records], **about)
@@ -393,10 +395,12 @@ def _published(study: Study) -> dict[str, Reference]:
     if validation is None or study.overrides:
         return found
     labels = {frozenset(point.values): point.label for point in study.points}
-    for one in validation.quantities:
-        label = labels.get(frozenset((key, said(value)) for key, value in one.given.items()))
-        if label is not None and one.metric is not None and one.more_than is None:
-            found.setdefault(one.metric, Reference(one.quantity, {})).values[label] = reference_of(study.path, one)
+    for published in validation.quantities:
+        label = labels.get(frozenset((key, said(value)) for key, value in published.given.items()))
+        if label is not None and published.metric is not None and published.more_than is None:
+            found.setdefault(published.metric, Reference(published.quantity, {})).values[label] = reference_of(
+                study.path, published
+            )
     return found
 
 
@@ -420,10 +424,14 @@ def _summary(study: Study, found: Found, units: dict[str, str]) -> dict[str, Any
                 "axes": dict(point.values),
                 "events": [record.events for record in records],
                 "digests": [record.digest for record in records],
-                "metrics": [summaries.metric_row(one) for one in summaries.estimates(records, units)],
-                "expectations": [summaries.expectation_row(one) for one in summaries.judged(base.expectations, records)],
+                "metrics": [summaries.metric_row(estimate) for estimate in summaries.estimates(records, units)],
+                "expectations": [
+                    summaries.expectation_row(verdict) for verdict in summaries.judged(base.expectations, records)
+                ],
             }
             for point, records in found.by_point.items()
         ],
-        "failed": [{"axes": dict(one.point.values), "run": one.run, "reason": one.reason} for one in found.failed],
+        "failed": [
+            {"axes": dict(failure.point.values), "run": failure.run, "reason": failure.reason} for failure in found.failed
+        ],
     }

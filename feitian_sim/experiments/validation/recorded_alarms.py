@@ -56,12 +56,12 @@ def _rule(loaded: Loaded, name: str) -> Rule:
 
 def _fires(rule: Rule, times: list[datetime], values: list[float]) -> list[bool]:
     """For each sample, whether the alarm is firing after its evaluation."""
-    book, one = AlarmBook([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
+    book, subjects = AlarmBook([rule]), Subjects(("r0/m0",), ("r0/m0",), ("r0",), ("",))
     found = []
     for time, value in zip(times, values, strict=True):
         now_ns = int((time - times[0]).total_seconds() + 1) * SECOND
         columns = tuple(np.array([value]) for _ in rule.figures)
-        book.evaluate(now_ns, {rule.name: Seen(now_ns, one, columns, np.array([now_ns]))})
+        book.evaluate(now_ns, {rule.name: Seen(now_ns, subjects, columns, np.array([now_ns]))})
         found.append(bool(book.firing))
     return found
 

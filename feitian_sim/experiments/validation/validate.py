@@ -148,10 +148,10 @@ def left_out_rows(loaded: Loaded, reason: str) -> list[Validated]:
 def _not_expressed(loaded: Loaded, validation: ValidationConfig) -> list[Validated]:
     return [
         Validated(
-            loaded.scenario.name, one.quantity, one.published, None, "", None, False, validation.source, False, None,
-            not_expressed=one.reason,
+            loaded.scenario.name, entry.quantity, entry.published, None, "", None, False, validation.source, False, None,
+            not_expressed=entry.reason,
         )
-        for one in validation.not_expressed
+        for entry in validation.not_expressed
     ]  # fmt: skip
 
 
@@ -236,14 +236,14 @@ def _compared(published: Published, values: list[list[float]]) -> list[float]:
     if len(measured) != len(others[0]):
         # The value is missing from a run.
         return []
-    return [_more(one, other, published.is_share) for one, other in zip(measured, others[0], strict=True)]
+    return [_more(value, other, published.is_share) for value, other in zip(measured, others[0], strict=True)]
 
 
-def _more(one: float, other: float, is_share: bool) -> float:
+def _more(value: float, other: float, is_share: bool) -> float:
     """The excess of the first value over ``other``; a lower bound if either of them is one."""
     least, greatest = (
         (high / low - 1 if low else math.inf) if is_share else high - low
-        for high, low in ((float(one), most(other)), (most(one), float(other)))
+        for high, low in ((float(value), most(other)), (most(value), float(other)))
     )
     return least if least == greatest else AtLeast(least, greatest)
 

@@ -109,7 +109,7 @@ class BorderlineCalls:
         self._me = f"user:{name}"
         self._draw = context.stream(name, "borderline", "series")
         self._requests = _requests(context)
-        self._harmless = [one for kind in self._requests for one in kind if one.is_harmless]
+        self._harmless = [request for kind in self._requests for request in kind if request.is_harmless]
 
     def begin(self, number: int, ended: Ended) -> None:
         """Make one series of calls."""
@@ -125,7 +125,7 @@ class BorderlineCalls:
         self._run(number, request, series, attempt, ended)
 
     def _timed_request(self) -> _Request:
-        wrong = [one for one in self._harmless if abs(one.machine.clock.wall_ns - self._sim.now) > _JUST_NS]
+        wrong = [request for request in self._harmless if abs(request.machine.clock.wall_ns - self._sim.now) > _JUST_NS]
         return self._draw.choice(wrong if wrong and self._draw.uniform() < 0.75 else self._harmless)
 
     # Capabilities
@@ -226,7 +226,7 @@ def refusal(error: CallError) -> str:
 
 
 def _without(permission: str) -> tuple[str, ...]:
-    return tuple(one for one in PERMISSIONS if one != permission)
+    return tuple(other for other in PERMISSIONS if other != permission)
 
 
 def _beside(resource: str) -> list[str]:

@@ -101,10 +101,10 @@ class _Unit:
         """Change the request."""
         self.wanted += delta
         self.changed_wanted += delta
-        for one in preferences:
-            key = (one.level, one.name)
-            self.preferences[key] = self.preferences.get(key, 0) + one.count
-            self.changes[key] = self.changes.get(key, 0) + one.count
+        for preference in preferences:
+            key = (preference.level, preference.name)
+            self.preferences[key] = self.preferences.get(key, 0) + preference.count
+            self.changes[key] = self.changes.get(key, 0) + preference.count
         if avoid is not None:
             self.avoid, self.avoid_sent = avoid, False
 
@@ -313,9 +313,11 @@ class ResourceClient:
         self._registered = True
         first, self._ever_registered = not self._ever_registered, True
         if first:
-            self._holdings = {(one.unit, one.machine): one.count for one in reply.holdings if one.unit}
+            self._holdings = {
+                (holding.unit, holding.machine): holding.count for holding in reply.holdings if holding.unit
+            }
             self._events.restored(dict(self._holdings))
-        for machine in [one for one in self._disabled if one not in reply.disabled]:
+        for machine in [name for name in self._disabled if name not in reply.disabled]:
             self._may_use_again(machine)
         for machine in reply.disabled:
             self._may_not_use(machine)
@@ -394,18 +396,18 @@ class ResourceClient:
             self._may_not_use(machine)
         for machine in message.enabled:
             self._may_use_again(machine)
-        for one in message.grants:
-            if one.count < 0:
-                self.given_back(one.unit, one.machine, -one.count)
-                events.taken_back(one.unit, one.machine, -one.count)
+        for grant in message.grants:
+            if grant.count < 0:
+                self.given_back(grant.unit, grant.machine, -grant.count)
+                events.taken_back(grant.unit, grant.machine, -grant.count)
                 continue
-            key = (one.unit, one.machine)
-            self._holdings[key] = self._holdings.get(key, 0) + one.count
-            known = self._units.get(one.unit)
+            key = (grant.unit, grant.machine)
+            self._holdings[key] = self._holdings.get(key, 0) + grant.count
+            known = self._units.get(grant.unit)
             if known is not None:
-                known.granted(one.machine, one.count)
+                known.granted(grant.machine, grant.count)
                 if known.wanted < 0:
-                    self.want(one.unit, -known.wanted)
-            events.granted(one.unit, one.machine, one.count)
-        for one in message.asked:
-            events.asked_back(one.unit, one.machine, one.count)
+                    self.want(grant.unit, -known.wanted)
+            events.granted(grant.unit, grant.machine, grant.count)
+        for grant in message.asked:
+            events.asked_back(grant.unit, grant.machine, grant.count)

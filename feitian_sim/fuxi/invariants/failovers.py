@@ -154,7 +154,7 @@ class HealthyOnesGoOn(Invariant):
 
     @on("hardware.machine_crashed")
     def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
-        for name in [one for one in self._started_ns if one[0] == fact.machine]:
+        for name in [process for process in self._started_ns if process[0] == fact.machine]:
             del self._started_ns[name]
             self._busy.pop(name, None)
             self._doubled.pop(name, None)

@@ -70,7 +70,7 @@ class CommittedOnce(Invariant):
         job = self.jobs.setdefault(fact.app, JobSeen())
         if fact.life > job.life:
             job.life = fact.life
-            job.missing = {(task, one): None for task, done in job.committed.items() for one in done}
+            job.missing = {(task, instance): None for task, done in job.committed.items() for instance in done}
         job.numbers[fact.task] = fact.number
         job.instances[fact.number] = fact.instances
         job.after[fact.number] = tuple(map(int, fact.after.split(","))) if fact.after else ()

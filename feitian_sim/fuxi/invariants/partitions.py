@@ -148,7 +148,7 @@ class WritesAreRead(Invariant):
     @on("fuxi.keys_read")
     def _read(self, now_ns: int, fact: service_facts.KeysRead) -> None:
         self.evaluated += 1
-        counts = dict(one.split(":") for one in fact.counts.split(",") if one)
+        counts = dict(entry.split(":") for entry in fact.counts.split(",") if entry)
         for key, count in self._writes.get(fact.app, {}).items():
             if fact.low <= key < (fact.high or _END) and int(counts.get(key, 0)) < count:
                 text = f"partition {fact.partition} was loaded under token {fact.token} with {counts.get(key, 0)} writes"

@@ -76,7 +76,7 @@ class MachinesHoldWhatFits(Invariant):
 
     @on("hardware.machine_crashed")
     def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
-        for name in [one for one in self._there if one[0] == fact.machine]:
+        for name in [process for process in self._there if process[0] == fact.machine]:
             self._gone(name)
 
 
@@ -267,7 +267,7 @@ class ProcessesAreWatched(Invariant):
     @on("hardware.machine_crashed")
     def _crashed(self, now_ns: int, fact: hardware_facts.MachineCrashed) -> None:
         self._crashed_ns[fact.machine] = now_ns
-        for name in [one for one in self._there if one[0] == fact.machine]:
+        for name in [process for process in self._there if process[0] == fact.machine]:
             del self._there[name]
             self._over.pop(name, None)
 

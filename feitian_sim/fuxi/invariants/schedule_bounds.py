@@ -64,7 +64,7 @@ class JobTimes:
 
     def work(self) -> tuple[int, ...]:
         """Resources times compute time, summed over all instances, in each dimension."""
-        parts = [[amount * sum(one.times_ns.values()) for amount in one.vector] for one in self.tasks.values()]
+        parts = [[amount * sum(task.times_ns.values()) for amount in task.vector] for task in self.tasks.values()]
         return tuple(map(sum, zip(*parts, strict=True)))
 
 

@@ -67,10 +67,10 @@ class PartitionsAreServed(Promises):
         """The keys that no worker serves."""
         for app, bounds in self._bounds.items() if _can_recover(self.core) else ():
             loaded = self._loaded.get(app, {}).values()
-            served = [one for one in loaded if self._until_ns.get((app, one.worker), 0) > now_ns]
+            served = [partition for partition in loaded if self._until_ns.get((app, partition.worker), 0) > now_ns]
             for key in bounds:
                 self.evaluated += 1
-                if not any(one.low <= key and (not one.high or key < one.high) for one in served):
+                if not any(partition.low <= key and (not partition.high or key < partition.high) for partition in served):
                     yield Open((app, key), f"no worker of {app} serves the keys from {key or 'the first'} on")
 
 

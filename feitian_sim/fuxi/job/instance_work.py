@@ -209,7 +209,7 @@ class _Run:
         outputs = self._work.task.shuffles.outputs
         places = zip(offer.machines.tolist(), offer.instances.tolist(), strict=True)
         found = [outputs.content_of(offer.app, machine, offer.task, instance) for machine, instance in places]
-        return [None if one is None else one.part(read.pattern, read.number, read.parts) for one in found]
+        return [None if content is None else content.part(read.pattern, read.number, read.parts) for content in found]
 
     def _pull_offer(self, offer: Offer, pulled: Callable[[tuple[int, ...]], object]) -> None:
         """Pull its part of each output; every part is one access of a disk, or several where the task sorts."""

@@ -262,7 +262,10 @@ class JobServer(AppMasterServer):
         """Send the FuxiMaster the number of workers wanted, and the preferred machines."""
         for want in effects.wants:
             plan = self._plan.tasks[want.task]
-            preferences = [Preference("machine", self._machine(one), count) for one, count in want.preferences.items()]
+            preferences = [
+                Preference("machine", self._machine(machine_index), count)
+                for machine_index, count in want.preferences.items()
+            ]
             avoid = None if want.avoid is None else tuple(map(self._machine, want.avoid))
             self.link.want(
                 want.task + 1,

@@ -283,7 +283,7 @@ class TaskMaster:
         if not self._refused and not self._avoid_sent and self._blacklist.is_empty:
             return None
         # An instance that waits now may be able to run on a machine that was rejected before.
-        for machine in [one for one in self._refused if self._is_of_use(one)]:
+        for machine in [candidate for candidate in self._refused if self._is_of_use(candidate)]:
             del self._refused[machine]
         avoid = tuple(sorted({**dict.fromkeys(self._blacklist.of(self.number)), **self._refused}))
         if avoid == self._avoid_sent:
@@ -298,8 +298,8 @@ class TaskMaster:
         """
         if not len(self.waiting) and not self.late:
             return True
-        others = (one for one in self.late if self.table.machine[one] != machine)
-        return any(self._blacklist.may_run(self.number, one, machine) for one in chain(self.waiting, others))
+        others = (straggler for straggler in self.late if self.table.machine[straggler] != machine)
+        return any(self._blacklist.may_run(self.number, instance, machine) for instance in chain(self.waiting, others))
 
     def look_for_stragglers(self, now_ns: int) -> bool:
         """Note the stragglers that need a backup instance. Returns whether there are new ones."""

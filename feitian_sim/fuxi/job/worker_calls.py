@@ -115,7 +115,7 @@ class WorkerCalls(MachineCalls):
         for number in workers:
             worker = self.workers.get(number)
             if worker is not None:
-                own = [(number, one) for one in worker.works if worker.has(one.piece[1], one.piece[2])]
+                own = [(number, item) for item in worker.works if worker.has(item.piece[1], item.piece[2])]
                 work += own
                 if len(own) > 1:
                     batch_ns = self._batch_ns

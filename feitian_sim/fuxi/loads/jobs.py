@@ -162,7 +162,7 @@ class FuxiJobs:
         self._limits = context.stream(self.name, "jobs", "time-limit")
         total = plain_sum(choice.weight for choice in config.jobs)
         self._bounds = [
-            plain_sum(one.weight for one in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
+            plain_sum(entry.weight for entry in config.jobs[: place + 1]) / total for place in range(len(config.jobs))
         ]
         self._number = 0
         # Plan each job once now, so that a job that cannot run here is rejected before the simulation starts.

@@ -86,7 +86,11 @@ class Disabling:
     def _wanted(self, now_ns: int) -> dict[int, tuple[int, str]]:
         """The machines that should be disabled, in their order: since when, and why."""
         machines = [machine for machine in self._context.machines if machine.index not in self._drained]
-        stay = {one.index: (one.disabled_ns, one.why) for one in machines if one.disabled and self._stays(one, now_ns)}
+        stay = {
+            machine.index: (machine.disabled_ns, machine.why)
+            for machine in machines
+            if machine.disabled and self._stays(machine, now_ns)
+        }
         room = int(self._config.share * len(self._context.machines)) - len(stay)
         bad = []
         for machine in machines:

@@ -89,7 +89,7 @@ class Machines:
 
     def _known(self, message: Hello) -> tuple[str, ...]:
         apps = self._context.apps
-        there = [one.app for one in message.running] + [one.app for one in message.masters]
+        there = [running.app for running in message.running] + [master.app for master in message.masters]
         return tuple(name for name in dict.fromkeys([*there, *message.others]) if name in apps)
 
     def _take_in(self, machine: MachineState, message: Hello, now_ns: int) -> None:
@@ -98,22 +98,22 @@ class Machines:
         was_lost = machine.standing == "lost"
         machine.standing = "up"
         machine.capacity = message.capacity
-        for one in message.running:
-            self._adopt(machine, one, one.allowed + one.returning)
+        for running in message.running:
+            self._adopt(machine, running, running.allowed + running.returning)
         context.settle_claims(machine, now_ns)
         moves = context.scheduler.machine_up(machine.index, machine.capacity)
         if was_lost:
             context.emit(MachineBack(machine.name))
         context.apply(moves, now_ns)
 
-    def _adopt(self, machine: MachineState, one: Running, count: int) -> None:
+    def _adopt(self, machine: MachineState, running: Running, count: int) -> None:
         if not count:
             return
         context = self._context
-        context.scheduler.adopt(one.app, one.unit, machine.index, count, one.vector)
-        app = context.apps.get(one.app)
-        if app is not None and one.unit and one.unit not in app.units:
-            app.units[one.unit] = UnitState(one.vector, 0)
+        context.scheduler.adopt(running.app, running.unit, machine.index, count, running.vector)
+        app = context.apps.get(running.app)
+        if app is not None and running.unit and running.unit not in app.units:
+            app.units[running.unit] = UnitState(running.vector, 0)
 
     def _agree(self, machine: MachineState, message: Hello, now_ns: int) -> None:
         """Reconcile the scheduler's counts with a Tubo's report and the allowances in flight to it."""
@@ -121,24 +121,24 @@ class Machines:
         if message.epoch == context.epoch:
             machine.allow.heard_up_to(message.heard)
         coming = machine.allow.coming()
-        said = {(one.app, one.unit): one for one in message.running}
+        said = {(running.app, running.unit): running for running in message.running}
         counted = {
             (app, unit): held + returning for app, unit, _, held, returning in context.scheduler.on_machine(machine.index)
         }
         for key in dict.fromkeys([*said, *counted]):
-            one = said.get(key)
-            there = (one.allowed + one.returning if one is not None else 0) + coming.get(key, (0, 0))[0]
+            running = said.get(key)
+            there = (running.allowed + running.returning if running is not None else 0) + coming.get(key, (0, 0))[0]
             more = there - counted.get(key, 0)
-            if more > 0 and one is not None:
-                self._adopt(machine, one, more)
+            if more > 0 and running is not None:
+                self._adopt(machine, running, more)
             elif more < 0:
                 context.apply(context.scheduler.freed(*key, machine.index, -more, now_ns), now_ns)
 
     def _masters_of(self, machine: MachineState, message: Hello, now_ns: int) -> None:
         """Compare the application masters that run on a machine with those that should."""
-        there = {one.app: one.attempt for one in message.masters}
-        for one in message.masters:
-            self._applications.master_runs(one, machine, now_ns)
+        there = {master.app: master.attempt for master in message.masters}
+        for master in message.masters:
+            self._applications.master_runs(master, machine, now_ns)
         for app in self._mastered(machine):
             if app.ordered and there.get(app.name, -1) < app.attempt:
                 self._applications.master_ended(app.name, app.attempt, "gone", now_ns)
@@ -174,10 +174,10 @@ class Machines:
         if message.seq <= machine.heard:
             return
         machine.heard = message.seq
-        for one in message.freed:
-            if one.why != "stopped":
-                machine.surprised[one.app] = None
-            context.apply(context.scheduler.freed(one.app, one.unit, machine.index, one.count, now_ns), now_ns)
+        for freed in message.freed:
+            if freed.why != "stopped":
+                machine.surprised[freed.app] = None
+            context.apply(context.scheduler.freed(freed.app, freed.unit, machine.index, freed.count, now_ns), now_ns)
         for name, attempt, why in message.masters_ended:
             self._applications.master_ended(name, attempt, why, now_ns)
         for master in message.masters_started:
@@ -215,8 +215,8 @@ class Machines:
         # Before a machine has reported to this FuxiMaster, only its applications know what they have there.
         context.settle_claims(machine, now_ns)
         context.apply(moves, now_ns)
-        for one in self._mastered(machine):
-            self._applications.master_ended(one.name, one.attempt, "machine-lost", now_ns)
+        for mastered_app in self._mastered(machine):
+            self._applications.master_ended(mastered_app.name, mastered_app.attempt, "machine-lost", now_ns)
 
     def elide(self, index: int, elided: bool) -> None:
         """From now on the heartbeats of a machine are elided, or are simulated again."""

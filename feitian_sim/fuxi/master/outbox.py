@@ -71,7 +71,7 @@ class AllowBox:
         """The changes that the Tubo has not applied yet: increases and decreases for each unit."""
         found: dict[tuple[str, int], tuple[int, int]] = {}
         told = self.under_way.changes if self.under_way is not None else ()
-        changes = [((one.app, one.unit), one.delta) for one in told]
+        changes = [((allowance.app, allowance.unit), allowance.delta) for allowance in told]
         changes += [(key, delta) for box in (self._more, self._less) for key, (_, delta) in box.items()]
         for key, delta in changes:
             more, less = found.get(key, (0, 0))
@@ -163,9 +163,9 @@ class GrantBox:
         """By unit, how many were granted that the application master has not received."""
         found: dict[int, int] = {}
         told = self.under_way.grants if self.under_way is not None else ()
-        for one in told:
-            if one.count > 0:
-                found[one.unit] = found.get(one.unit, 0) + one.count
+        for grant in told:
+            if grant.count > 0:
+                found[grant.unit] = found.get(grant.unit, 0) + grant.count
         for (unit, _), count in self._more.items():
             found[unit] = found.get(unit, 0) + count
         return found

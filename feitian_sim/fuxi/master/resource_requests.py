@@ -70,7 +70,7 @@ class ResourceRequests:
 
     def _look_at_claims(self, app: AppState, message: Register, now_ns: int) -> None:
         """Check what the application holds from the time of another FuxiMaster: some of it may be gone since."""
-        for name in dict.fromkeys(one.machine for one in message.holdings):
+        for name in dict.fromkeys(holding.machine for holding in message.holdings):
             index = self._context.index.get(name)
             if index is not None:
                 self._context.claimed(app, self._context.machines[index], now_ns)

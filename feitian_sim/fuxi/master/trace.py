@@ -39,6 +39,6 @@ def tell_what_waits(sim: Simulation, context: MasterContext) -> None:
             sim.emit(MachineFree(machine.name, amounts_of(free), amounts_of(coming)))
             for group, vector in standing.held(machine.index).items():
                 sim.emit(GroupHolds(machine.name, group, amounts_of(vector)))
-    for one in waiting:
-        asked, avoid = amounts_of(one.vector), " ".join(names[index] for index in one.avoid)
-        sim.emit(UnitWaits(one.app, one.unit, asked, one.room, avoid, one.group, one.unclaimed))
+    for request in waiting:
+        asked, avoid = amounts_of(request.vector), " ".join(names[index] for index in request.avoid)
+        sim.emit(UnitWaits(request.app, request.unit, asked, request.room, avoid, request.group, request.unclaimed))

@@ -132,8 +132,12 @@ class _Giving:
         spare = {unit.group: over}
         uses: dict[Party, list[int]] = {}
         given: dict[Unit, int] = {}
-        others = [one for one in machine.units if one in self._places and one is not first and self._may_give(unit, one)]
-        others.sort(key=lambda one: -self.key(one, -1))
+        others = [
+            candidate
+            for candidate in machine.units
+            if candidate in self._places and candidate is not first and self._may_give(unit, candidate)
+        ]
+        others.sort(key=lambda donor: -self.key(donor, -1))
         for other in (first, *others):
             above = spare.setdefault(other.group, other.group.above_minimum())
             use = uses.setdefault(other.party, _planned_use(other.party))

@@ -336,7 +336,7 @@ class Scheduler:
             self._change(unit, change, now_ns, totals)
             units.append(unit)
         if not self._granting.held:
-            for unit in sorted(units, key=lambda one: (-one.priority, one.number)):
+            for unit in sorted(units, key=lambda changed_unit: (-changed_unit.priority, changed_unit.number)):
                 self._granting.serve(unit, moves)
         for unit, change in zip(units, changes, strict=True):
             self._tree.settle(unit, totals or bool(change.preferences))

@@ -108,8 +108,8 @@ class ShapeQueue:
         while entry is not None and not places & ~entry[4].avoid:
             aside.append(heappop(self.heap))
             entry = self.head(order)
-        for one in aside:
-            heappush(self.heap, one)
+        for skipped in aside:
+            heappush(self.heap, skipped)
         return entry
 
     def scanned(self, order: Order, places: int) -> Entry | None:

@@ -115,23 +115,23 @@ class SplitOrMove:
     ) -> list[Step]:
         """The steps to take now."""
         steps: list[Step] = []
-        room = limits.most - sum(one.partitions for one in workers)
-        hot = sorted(partitions, key=lambda one: (-one.per_s, one.number))
-        for one in hot:
-            is_large = one.per_s > limits.split_above or one.size_bytes > limits.split_bytes
-            if is_large and one.can_split and room > 0:
-                steps.append(Split(one.number))
+        room = limits.most - sum(worker.partitions for worker in workers)
+        hot = sorted(partitions, key=lambda hot_partition: (-hot_partition.per_s, hot_partition.number))
+        for partition in hot:
+            is_large = partition.per_s > limits.split_above or partition.size_bytes > limits.split_bytes
+            if is_large and partition.can_split and room > 0:
+                steps.append(Split(partition.number))
                 room -= 1
         busy = {step.partition for step in steps if isinstance(step, Split)}
-        movable = [one for one in hot if one.number not in busy and one.per_s > 0]
-        load = {one.number: one.per_s for one in workers}
-        counts = {one.number: one.partitions for one in workers}
+        movable = [candidate for candidate in hot if candidate.number not in busy and candidate.per_s > 0]
+        load = {loaded_worker.number: loaded_worker.per_s for loaded_worker in workers}
+        counts = {counted_worker.number: counted_worker.partitions for counted_worker in workers}
         while (move := self._move(movable, load, counts, limits)) is not None:
-            one, least = move
-            steps.append(Move(one.number, least))
-            movable.remove(one)
-            load[one.worker] -= one.per_s
-            load[least] += one.per_s
+            partition, least = move
+            steps.append(Move(partition.number, least))
+            movable.remove(partition)
+            load[partition.worker] -= partition.per_s
+            load[least] += partition.per_s
             counts[least] += 1
         return steps + self._merges(partitions, {step.partition for step in steps if not isinstance(step, Merge)}, limits)
 
@@ -140,7 +140,7 @@ class SplitOrMove:
         steps: list[Step] = []
         if not limits.merge_below:
             return steps
-        known = {one.number: one for one in partitions}
+        known = {partition.number: partition for partition in partitions}
         spare = len(partitions) - limits.least
         for first in partitions:
             second = known.get(first.next)
@@ -166,9 +166,9 @@ class SplitOrMove:
         mean = plain_sum(load.values()) / len(load)
         if load[most] <= limits.move_above and load[most] <= max(limits.imbalance * mean, _IDLE * limits.move_above):
             return None
-        for one in movable:
-            if one.worker == most and one.per_s < load[most] - load[least]:
-                return one, least
+        for partition in movable:
+            if partition.worker == most and partition.per_s < load[most] - load[least]:
+                return partition, least
         return None
 
 

@@ -127,7 +127,7 @@ def _pauses(tables: Tables) -> Measured:
     ended = _ended_pauses(tables)
     started = dict.fromkeys(tables.column(_STARTED, "app").tolist())
     since = [unserved(tables, app) if app in started else [since_s] for app, since_s in wanted_services(tables).items()]
-    lasted = np.array([tables.duration_s - since_s for one in since for since_s in one], dtype=np.float64)
+    lasted = np.array([tables.duration_s - since_s for gap_starts in since for since_s in gap_starts], dtype=np.float64)
     if ended is None and not len(lasted):
         return None
     return Durations(np.zeros(0) if ended is None else ended, lasted)
@@ -148,7 +148,11 @@ def _ended_pauses(tables: Tables) -> npt.NDArray[np.float64] | None:
     )
     pauses = []
     for time_s, app, partition, token, (low, high) in loaded:
-        before = [one for one in closed if one[0] <= time_s and one[3] == app and one[4] < high and low < one[5]]
+        before = [
+            closure
+            for closure in closed
+            if closure[0] <= time_s and closure[3] == app and closure[4] < high and low < closure[5]
+        ]
         before = [stop for stop in before if stop[6:] != (partition, token)]
         if before and time_s >= tables.warmup_s:
             _, dropped_s, closed_s, *_ = before[-1]
@@ -165,7 +169,7 @@ def _owners(tables: Tables) -> Measured:
     unloaded = _tuples(tables, _UNLOADED, "time_s", "app", "partition", "token")
     events += [(time_s, 0, (app, partition, token), ("", "")) for time_s, app, partition, token in unloaded]
     # At one instant ends come first: after a split, the halves start when the parent has ended.
-    events.sort(key=lambda one: one[:2])
+    events.sort(key=lambda event: event[:2])
     there: dict[tuple[str, int, int], tuple[str, str]] = {}
     most = 0
     for _, begins, key, span in events:

@@ -22,7 +22,7 @@ class PartitionAssignment:
     def __init__(self, table: Table, attempt: int) -> None:
         self.attempt = attempt
         self.rows: dict[int, Partition] = {}
-        self.durable: dict[int, Partition] = {one.number: one for one in table.partitions}
+        self.durable: dict[int, Partition] = {partition.number: partition for partition in table.partitions}
         self._last = table.last
         self._token = table.token
         self._number = table.number
@@ -35,7 +35,9 @@ class PartitionAssignment:
         #: Partitions that their owner is to release, and the workers that are to get them.
         self.leaving: dict[int, int] = {}
         #: Partitions without an owner.
-        self.free: dict[int, None] = {one.number: None for one in table.partitions if one.worker == NOBODY}
+        self.free: dict[int, None] = {
+            free_partition.number: None for free_partition in table.partitions if free_partition.worker == NOBODY
+        }
         for row in table.partitions:
             self._put(row)
 
@@ -150,7 +152,7 @@ class PartitionAssignment:
         now = self.rows.get(row.number)
         if now is not None:
             return (now.worker, now.token) == (row.worker, row.token)
-        return all(one.worker == row.worker for one in self.rows.values() if row.number in one.parents)
+        return all(child.worker == row.worker for child in self.rows.values() if row.number in child.parents)
 
     def begin_save(self) -> Table:
         """The table to write now."""

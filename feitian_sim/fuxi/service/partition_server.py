@@ -262,10 +262,10 @@ class PartitionServer:
         """Stop accepting requests and reject queued ones; unload the partition once the running ones are answered."""
         held.why, held.closed_ns = why, self._sim.now
         self.partitions.close(held)
-        for one in self._queue:
-            if one in held.in_flight:
-                del held.in_flight[one]
-                one.call.reply(NOT_HERE)
+        for pending in self._queue:
+            if pending in held.in_flight:
+                del held.in_flight[pending]
+                pending.call.reply(NOT_HERE)
         self._unload_if_quiet(held)
 
     def _unload_if_quiet(self, held: ServedPartition) -> None:
@@ -302,8 +302,8 @@ class PartitionServer:
             names = held.row.partition, self._worker, self._machine, held.row.token
             self._sim.emit(PartitionUnloaded(self._app, *names, why, closed_ns))
         if self.owner.alive:
-            for one in held.in_flight:
-                one.call.reply(NOT_HERE)
+            for pending in held.in_flight:
+                pending.call.reply(NOT_HERE)
             if self._waiting:
                 self._load_waiting()
         held.in_flight.clear()
@@ -318,9 +318,9 @@ class PartitionServer:
             call.reply(NOT_HERE)
             return
         self.partitions.ask(held)
-        one = _Pending(call, held, self._sim.now)
-        held.in_flight[one] = None
-        self._queue.append(one)
+        pending = _Pending(call, held, self._sim.now)
+        held.in_flight[pending] = None
+        self._queue.append(pending)
         if self._free:
             self._next()
 
@@ -335,17 +335,17 @@ class PartitionServer:
             self._threads.change(1)
             self._context.compute(duration_ns, self._went_on, then)
         while self._queue and self._free:
-            one = self._queue.popleft()
-            held = one.held
-            if one not in held.in_flight:
+            pending = self._queue.popleft()
+            held = pending.held
+            if pending not in held.in_flight:
                 continue
-            if one.call.deadline_ns <= self._sim.now:
-                self._answer(one, NOT_HERE)
+            if pending.call.deadline_ns <= self._sim.now:
+                self._answer(pending, NOT_HERE)
                 continue
             assert held.loaded is not None, "it is served"
             self._free -= 1
             self._threads.change(1)
-            self._context.compute(held.loaded.compute_ns(one.call.message), self._computed, one)
+            self._context.compute(held.loaded.compute_ns(pending.call.message), self._computed, pending)
 
     def compute(self, duration_ns: int, then: Callable[[], object]) -> None:
         """Compute for a request that was served already, on one of the threads, then call."""
@@ -358,28 +358,28 @@ class PartitionServer:
         self._next()
         then()
 
-    def _computed(self, one: _Pending) -> None:
+    def _computed(self, pending: _Pending) -> None:
         self._free += 1
         self._threads.change(-1)
         if self._queue or self._begun:
             self._next()
-        held = one.held
-        if self._in_lease() and one in held.in_flight:
+        held = pending.held
+        if self._in_lease() and pending in held.in_flight:
             assert held.loaded is not None, "it is served"
-            held.loaded.serve(one.call.message, partial(self._answer, one))
+            held.loaded.serve(pending.call.message, partial(self._answer, pending))
 
-    def _answer(self, one: _Pending, answered: Answered) -> None:
+    def _answer(self, pending: _Pending, answered: Answered) -> None:
         """Answer a request, unless its partition was dropped: then it has been answered already."""
-        held = one.held
-        if not self._in_lease() or one not in held.in_flight:
+        held = pending.held
+        if not self._in_lease() or pending not in held.in_flight:
             return
-        del held.in_flight[one]
+        del held.in_flight[pending]
         if answered.ok and self._sim.facts.wants(RequestServed):
-            took_ns = self._sim.now - one.came_ns
-            message: Request = one.call.message
+            took_ns = self._sim.now - pending.came_ns
+            message: Request = pending.call.message
             names = held.row.partition, self._worker, held.row.token, message.key.hex(), message.write
             self._sim.emit(RequestServed(self._app, *names, took_ns))
-        one.call.reply(answered)
+        pending.call.reply(answered)
         if held.state == UNLOADING:
             self._unload_if_quiet(held)
 

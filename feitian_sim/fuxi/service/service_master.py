@@ -143,12 +143,12 @@ class ServiceMaster:
 
     def _least_busy(self, role: int, machine: str, count: int) -> list[Worker]:
         counts = self.assignment.counts()
-        there = sorted(self.pool.on(machine, role), key=lambda one: (counts.get(one.number, 0), -one.number))
+        there = sorted(self.pool.on(machine, role), key=lambda worker: (counts.get(worker.number, 0), -worker.number))
         return there[:count]
 
     def lost(self, machine: str, now_ns: int) -> None:
         """A machine is lost. It may only be cut off, so the leases of its workers must run out."""
-        for worker in [one for one in self.pool.workers.values() if one.machine == machine]:
+        for worker in [candidate for candidate in self.pool.workers.values() if candidate.machine == machine]:
             self._depart(worker, worker.until_ns)
         for key in [key for key in self._holdings if key[1] == machine]:
             del self._holdings[key]
@@ -216,9 +216,9 @@ class ServiceMaster:
     def _loads(self, message: Renew) -> None:
         """Note the request rates and sizes of the worker's partitions; those without a report have not changed."""
         self._is_calm = self._is_calm and not message.loads
-        for one in message.loads:
-            self.rates[one.partition] = one.requests * SECOND / message.span_ns
-            self._sizes[one.partition] = one.size_bytes
+        for load in message.loads:
+            self.rates[load.partition] = load.requests * SECOND / message.span_ns
+            self._sizes[load.partition] = load.size_bytes
 
     def heard(self, number: int, holds: Holds, now_ns: int) -> None:
         """A worker reports its partitions. Those that it has released get their new owner."""
@@ -242,9 +242,13 @@ class ServiceMaster:
                 assignment.grown_up(partition)
         if worker.dirty or holds.number != worker.sent or holds.attempt != assignment.attempt:
             return
-        for partition in [one for one in assignment.leaving if assignment.rows[one].worker == worker.number]:
+        for partition in [
+            leaving_number
+            for leaving_number in assignment.leaving
+            if assignment.rows[leaving_number].worker == worker.number
+        ]:
             # Its parents, if it was just made of them, are still being unloaded.
-            if not any(one in has for one in (partition, *assignment.rows[partition].parents)):
+            if not any(related_number in has for related_number in (partition, *assignment.rows[partition].parents)):
                 self._hand_over(partition, now_ns, "moved")
         # If its lease had expired meanwhile, it has not loaded its assigned partitions. It cannot do so before it renews
         # the lease, so the Hold is resent then.
@@ -260,7 +264,11 @@ class ServiceMaster:
     # Partitions
 
     def _candidates(self, now_ns: int) -> list[Worker]:
-        return [one for one in self.pool.workers.values() if one.serves and not one.draining and one.until_ns > now_ns]
+        return [
+            worker
+            for worker in self.pool.workers.values()
+            if worker.serves and not worker.draining and worker.until_ns > now_ns
+        ]
 
     def _hand_over(self, partition: int, now_ns: int, why: str) -> None:
         """The owner has released a partition: assign it to the intended worker, if that still serves."""
@@ -289,7 +297,14 @@ class ServiceMaster:
             return
         counts, load = self.assignment.counts(), self._load_of_workers()
         for number in list(self.assignment.free):
-            worker = min(candidates, key=lambda one: (load.get(one.number, 0.0), counts.get(one.number, 0), one.number))
+            worker = min(
+                candidates,
+                key=lambda candidate: (
+                    load.get(candidate.number, 0.0),
+                    counts.get(candidate.number, 0),
+                    candidate.number,
+                ),
+            )
             counts[worker.number] = counts.get(worker.number, 0) + 1
             load[worker.number] = load.get(worker.number, 0.0) + self.rates.get(number, 0.0)
             self._give(self.assignment.rows[number], worker, now_ns, "placed")
@@ -309,7 +324,7 @@ class ServiceMaster:
 
     def _drain(self, now_ns: int) -> None:
         """Workers that are to end give their partitions away, and end when they have none."""
-        for worker in [one for one in self.pool.workers.values() if one.draining]:
+        for worker in [pool_worker for pool_worker in self.pool.workers.values() if pool_worker.draining]:
             rows = self.assignment.of(worker.number)
             if not rows and not any(row.worker == worker.number for row in self.assignment.durable.values()):
                 self.pool.stop(worker)
@@ -318,7 +333,7 @@ class ServiceMaster:
             counts = self.assignment.counts()
             for row in rows:
                 if candidates and self.assignment.is_settled(row.number):
-                    target = min(candidates, key=lambda one: (counts.get(one.number, 0), one.number))
+                    target = min(candidates, key=lambda candidate: (counts.get(candidate.number, 0), candidate.number))
                     counts[target.number] = counts.get(target.number, 0) + 1
                     self._leave(row.number, target)
 
@@ -335,7 +350,7 @@ class ServiceMaster:
     def next_look_ns(self) -> int:
         """The latest time for the next call of :meth:`wake`."""
         owners = set(self.assignment.owners())
-        live = [one.until_ns for one in self.pool.workers.values() if one.number in owners and one.until_ns]
+        live = [worker.until_ns for worker in self.pool.workers.values() if worker.number in owners and worker.until_ns]
         gone = [until_ns for number, until_ns in self.departed.items() if number in owners]
         # Nothing is placed during recovery; the check is rescheduled when recovery ends.
         gather = [] if self._gathered or self.is_held or self._serving < 0 else [self._gather_ns]
@@ -345,8 +360,12 @@ class ServiceMaster:
     def _expire(self, now_ns: int) -> None:
         """Free the partitions of silent owners whose leases have certainly run out."""
         over = [number for number, until_ns in self.departed.items() if until_ns <= now_ns]
-        silent = [one for one in self.pool.workers.values() if one.until_ns <= now_ns and (one.until_ns or one.serves)]
-        for number in (*over, *[one.number for one in silent]):
+        silent = [
+            pool_worker
+            for pool_worker in self.pool.workers.values()
+            if pool_worker.until_ns <= now_ns and (pool_worker.until_ns or pool_worker.serves)
+        ]
+        for number in (*over, *[silent_worker.number for silent_worker in silent]):
             for row in self.assignment.of(number):
                 self._hand_over(row.number, now_ns, "expired")
         for number in over:
@@ -360,7 +379,7 @@ class ServiceMaster:
         for until in (self._settling, self._whole):
             for number in [number for number, until_ns in until.items() if until_ns <= now_ns]:
                 del until[number]
-        candidates = {one.number: one for one in self._candidates(now_ns)}
+        candidates = {candidate.number: candidate for candidate in self._candidates(now_ns)}
         load = dict.fromkeys(candidates, 0.0)
         counts = self.assignment.counts()
         partitions = []

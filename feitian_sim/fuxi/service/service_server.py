@@ -262,7 +262,8 @@ class ServiceServer(AppMasterServer):
     def _emit_table(self, table: Table) -> None:
         if self._sim.facts.wants(TableWritten):
             rows = ",".join(
-                f"{one.number}:{one.low.hex()}-{one.high.hex()}:{one.worker}:{one.token}" for one in table.partitions
+                f"{partition.number}:{partition.low.hex()}-{partition.high.hex()}:{partition.worker}:{partition.token}"
+                for partition in table.partitions
             )
             self._sim.emit(TableWritten(self._app, table.attempt, table.number, rows))
 

@@ -54,8 +54,16 @@ class Table:
     def encoded(self) -> bytes:
         """The table as bytes; keys are hexadecimal."""
         rows = [
-            [one.number, one.low.hex(), one.high.hex(), one.worker, one.machine, one.token, *one.parents]
-            for one in self.partitions
+            [
+                partition.number,
+                partition.low.hex(),
+                partition.high.hex(),
+                partition.worker,
+                partition.machine,
+                partition.token,
+                *partition.parents,
+            ]
+            for partition in self.partitions
         ]
         head = [self.attempt, self.number, self.last, self.token]
         return json.dumps([head, rows], separators=(",", ":")).encode()
@@ -63,18 +71,20 @@ class Table:
     @property
     def size_bytes(self) -> int:
         """Upper bound of its size."""
-        return sum([_ROW_BYTES + 2 * (len(one.low) + len(one.high)) for one in self.partitions])
+        return sum([_ROW_BYTES + 2 * (len(partition.low) + len(partition.high)) for partition in self.partitions])
 
     def problems(self) -> list[str]:
         """Keys that are in no partition or in two, as text."""
         found = []
         at = b""
-        for place, one in enumerate(self.partitions):
-            if one.low != at or (place and not at):
-                found.append(f"partition {one.number} begins at {one.low.hex()!r}, the one before ends at {at.hex()!r}")
-            if one.high and one.low >= one.high:
-                found.append(f"partition {one.number} has no keys")
-            at = one.high
+        for place, partition in enumerate(self.partitions):
+            if partition.low != at or (place and not at):
+                found.append(
+                    f"partition {partition.number} begins at {partition.low.hex()!r}, the one before ends at {at.hex()!r}"
+                )
+            if partition.high and partition.low >= partition.high:
+                found.append(f"partition {partition.number} has no keys")
+            at = partition.high
         if at or not self.partitions:
             found.append(f"keys end at {at.hex()!r}")
         return found
@@ -104,7 +114,7 @@ class Routes:
 
     def __init__(self, partitions: Sequence[Partition]) -> None:
         self.partitions = partitions
-        self._lows = [one.low for one in partitions]
+        self._lows = [partition.low for partition in partitions]
 
     def of(self, key: bytes) -> Partition:
         """The partition of a key."""

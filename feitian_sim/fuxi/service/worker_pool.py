@@ -133,11 +133,15 @@ class WorkerPool:
 
     def on(self, machine: str, role: int) -> list[Worker]:
         """The workers of a role on a machine, without those that are to end."""
-        return [one for one in self.workers.values() if one.machine == machine and one.role == role and not one.draining]
+        return [
+            worker
+            for worker in self.workers.values()
+            if worker.machine == machine and worker.role == role and not worker.draining
+        ]
 
     def staying(self, role: int) -> int:
         """The number of workers of a role, without those that are to end."""
-        return sum(one.role == role and not one.draining for one in self.workers.values())
+        return sum(worker.role == role and not worker.draining for worker in self.workers.values())
 
     def start(self, role: int, machine: str, count: int) -> None:
         """Start ``count`` new workers."""
@@ -168,8 +172,12 @@ class WorkerPool:
             surplus = self.staying(role) - instances
             if surplus > 0:
                 # Workers of an earlier attempt that were found late stay; those with the highest numbers end.
-                staying = [one for one in self.workers.values() if one.role == role and not one.draining]
-                for worker in sorted(staying, key=lambda one: -one.number)[:surplus]:
+                staying = [
+                    pool_worker
+                    for pool_worker in self.workers.values()
+                    if pool_worker.role == role and not pool_worker.draining
+                ]
+                for worker in sorted(staying, key=lambda candidate: -candidate.number)[:surplus]:
                     worker.draining = True
             delta = max(0, instances - self.staying(role)) - self._asked[role]
             if delta:

@@ -46,7 +46,7 @@ class Deadlines:
     def found(self, now_ns: int) -> list[WorkerProcess]:
         """The workers that a check finds now."""
         found = [worker for due_ns, worker in self._over if due_ns <= now_ns]
-        self._over = [one for one in self._over if one[0] > now_ns]
+        self._over = [entry for entry in self._over if entry[0] > now_ns]
         return found
 
     def of_unit(self, unit: UnitHere) -> None:

@@ -37,11 +37,11 @@ class ExitNotifier:
             return
         gone, app.gone = app.gone, []
         grouped: dict[tuple[int, str, bool], list[_End]] = {}
-        for one in gone:
-            grouped.setdefault((one[0], one[2], bool(one[3])), []).append(one)
+        for end in gone:
+            grouped.setdefault((end[0], end[2], bool(end[3])), []).append(end)
         for (unit, why, _), ends in grouped.items():
             workers = tuple(number for _, number, _, unused in ends if not unused)
-            unused = sum(one[3] for one in ends)
+            unused = sum(grouped_end[3] for grouped_end in ends)
             reason: Any = why
             self._call(app, WorkersGone(app.name, self._machine, unit, workers, reason, unused), ends)
 

@@ -35,7 +35,7 @@ class Tubo(Processes):
         self.news.included()
         self._said = tuple(table.apps)
         running, masters = table.running(), table.masters()
-        told = dict.fromkeys([one.app for one in running] + [one.app for one in masters])
+        told = dict.fromkeys([running_unit.app for running_unit in running] + [master.app for master in masters])
         return Hello(
             self._machine,
             self._incarnation,

@@ -60,19 +60,19 @@ class WorkerCores:
             self._work = computing.energy.begin(self._app, computing.power, self._millicores)
             if self._account is not None:
                 self._account.cpu.change(self._millicores)
-        one = _Computation(duration_ns, self._sim.now, then, args)
-        self._under_way[one] = None
-        self._go(one)
+        computation = _Computation(duration_ns, self._sim.now, then, args)
+        self._under_way[computation] = None
+        self._go(computation)
 
-    def _go(self, one: _Computation) -> None:
-        takes_ns = one.left_ns if self._pace == 1.0 else int(one.left_ns * self._pace)
-        self._sim.call_later(takes_ns, self._owner.run, self._over, one, one.parts)
+    def _go(self, computation: _Computation) -> None:
+        takes_ns = computation.left_ns if self._pace == 1.0 else int(computation.left_ns * self._pace)
+        self._sim.call_later(takes_ns, self._owner.run, self._over, computation, computation.parts)
 
-    def _over(self, one: _Computation, parts: int) -> None:
-        if parts < one.parts:
+    def _over(self, computation: _Computation, parts: int) -> None:
+        if parts < computation.parts:
             return
-        del self._under_way[one]
-        one.then(*one.args)
+        del self._under_way[computation]
+        computation.then(*computation.args)
         # Only after the callback, which may have started the next work.
         if not self._under_way:
             self.rest()
@@ -88,12 +88,12 @@ class WorkerCores:
     def change_pace(self, pace: float) -> None:
         """Continue the computations with another slowdown factor."""
         before, self._pace = self._pace, pace
-        for one in self._under_way:
-            done_ns = self._sim.now - one.since_ns
-            one.left_ns = max(0, one.left_ns - (done_ns if before == 1.0 else int(done_ns / before)))
-            one.since_ns = self._sim.now
-            one.parts += 1
-            self._go(one)
+        for computation in self._under_way:
+            done_ns = self._sim.now - computation.since_ns
+            computation.left_ns = max(0, computation.left_ns - (done_ns if before == 1.0 else int(done_ns / before)))
+            computation.since_ns = self._sim.now
+            computation.parts += 1
+            self._go(computation)
 
 
 class Computing:

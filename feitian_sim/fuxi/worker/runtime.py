@@ -248,7 +248,10 @@ class WorkerRuntime:
             worker.queue.clear()
             worker.ended.clear()
         running = [worker for worker in app.workers.values() if worker.state == RUNNING]
-        states = tuple(WorkerState(one.number, one.unit.number, one.piece, one.began_ns) for one in running)
+        states = tuple(
+            WorkerState(running_worker.number, running_worker.unit.number, running_worker.piece, running_worker.began_ns)
+            for running_worker in running
+        )
         kept = tuple(result for worker in running for result in worker.kept.values())
         if app.name in self._reporters and self._reporters[app.name].address != message.address:
             # The answer contains everything that has not reached the earlier master.

@@ -117,8 +117,8 @@ class TreeModel:
     def _several(self, fact: facts.CommandApplied) -> tuple[str, str]:
         if fact.error:
             return fact.error, fact.result
-        for one in fact.value.split(";"):
-            op, path, value, _, ephemeral, sequential = one.split(" ")
+        for change in fact.value.split(";"):
+            op, path, value, _, ephemeral, sequential = change.split(" ")
             if sequential == "True":
                 continue
             if op == "delete":

@@ -69,7 +69,7 @@ class GroupTable:
         records["lengths"] = lengths
         table = Table(
             **_columns(records),
-            local=np.array([sum(one for one in local if one >> piece & 1) for piece in range(scheme.width)], np.int64),
+            local=np.array([sum(mask for mask in local if mask >> piece & 1) for piece in range(scheme.width)], np.int64),
             spare=np.array([scheme.width - first_global, first_global], dtype=np.int64),
             replicas=(0, 0, 0) if (scheme.data_count, scheme.width, is_local) == (1, 3, False) else (),
             server_of=np.r_[np.repeat(np.arange(len(first_disk) - 1), np.diff(first_disk)), -1].astype(np.int32),
@@ -95,7 +95,7 @@ class GroupTable:
         # As bytes: numpy copies records field by field.
         records = self._records.view(np.uint8).copy().view(self._records.dtype)
         columns = _columns(records)
-        others = {name: copy(one) for name, one in self.arrays._asdict().items() if name not in columns}
+        others = {name: copy(array) for name, array in self.arrays._asdict().items() if name not in columns}
         twin = GroupTable(self.scheme, self.first_disk, Table(**columns, **others), records)
         twin._hit, twin._hit_count = list(self._hit), self._hit_count
         return twin

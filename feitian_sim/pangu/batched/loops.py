@@ -277,10 +277,10 @@ def deal(
                 disk -= 1
             if t.used_bytes[disk] + size_bytes > room_bytes[disk]:
                 disk, soonest = -1, np.inf
-                for one in range(first_disk[server], first_disk[server + 1]):
-                    turn = (t.held[one] + 0.5) / room_bytes[one]
-                    if turn < soonest and t.used_bytes[one] + size_bytes <= room_bytes[one]:
-                        disk, soonest = one, turn
+                for candidate in range(first_disk[server], first_disk[server + 1]):
+                    turn = (t.held[candidate] + 0.5) / room_bytes[candidate]
+                    if turn < soonest and t.used_bytes[candidate] + size_bytes <= room_bytes[candidate]:
+                        disk, soonest = candidate, turn
                 if disk < 0:
                     return int(server)
             _put(t, first + row, piece, disk, size_bytes)
@@ -478,10 +478,10 @@ def _fixed_sources(t: Table, piece: int, unreadable: int) -> int:
     if _margin(t, unreadable) < 0:
         return 0
     k, sources = _data_count(t), 0
-    for one in range(_width(t)):
-        is_useless = k <= one < t.spare[1] and not t.local[one] & unreadable
-        if not unreadable >> one & 1 and not is_useless and _bits(sources) < k:
-            sources |= 1 << one
+    for source in range(_width(t)):
+        is_useless = k <= source < t.spare[1] and not t.local[source] & unreadable
+        if not unreadable >> source & 1 and not is_useless and _bits(sources) < k:
+            sources |= 1 << source
     return sources
 
 
@@ -671,12 +671,12 @@ def _give_back(t: Table, c: Copies, group: int) -> None:
 def _sources(t: Table, c: Copies, lane: int, group: int, target: int, piece: int) -> int:
     """The mask of the pieces that a copy reads; 0 while they are busy, -1 if they cannot be read."""
     unreadable = free = 0
-    for one in range(_width(t)):
-        disk = t.disks[group, one]
+    for source in range(_width(t)):
+        disk = t.disks[group, source]
         if t.disk_states[disk] != a.READABLE or not _works(c, disk):
-            unreadable |= 1 << one
+            unreadable |= 1 << source
         elif not _is_busy(c, lane, t.server_of[disk]):
-            free |= 1 << one
+            free |= 1 << source
     k = _data_count(t)
     if lane == a.BALANCE or (lane == a.DRAIN and k > 1):
         return -1 if unreadable >> piece & 1 else free & 1 << piece
@@ -773,8 +773,8 @@ def _start(t: Table, c: Copies, lane: int, place: int) -> int:
     c.running[row, a.GROUP], c.running[row, a.TARGET], c.running[row, a.PIECE] = group, disk, piece
     c.running[row, a.LANE], c.running[row, a.SOURCES], c.running[row, a.SIZE] = lane, sources, size_bytes
     c.running[row, a.STARTED_NS], c.running[row, a.LEFT] = now_ns, _width(t) - _bits(lacking)
-    for one in range(_width(t)):
-        c.read_from[row, one] = t.disks[group, one]
+    for source in range(_width(t)):
+        c.read_from[row, source] = t.disks[group, source]
     takes_ns = _transfer(t, c, row)
     _use_slots(t, c, row, 1)
     _set_place(t, group, a.RUNNING)

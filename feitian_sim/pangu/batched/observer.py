@@ -75,7 +75,7 @@ class Observer:
         found, by_gone = table.recount(), table.arrays.by_gone.tolist()
         kept = by_gone[0], sum(by_gone[1:]), table.count(a.LOST_GROUPS)
         miscounted = sum(
-            abs(one - other) for one, other in zip(kept, (found.whole, found.degraded, found.lost), strict=True)
+            abs(tracked - other) for tracked, other in zip(kept, (found.whole, found.degraded, found.lost), strict=True)
         )
         rebuilt_bytes = int(cell.scheduler.copies.counts[a.REFILLED_BYTES])
         replaced_bytes = cell.scheduler.total(a.REPAIR, a.BYTES) - rebuilt_bytes

@@ -87,9 +87,14 @@ class LocalReplicas:
         """
         chunks = sorted(dict.fromkeys(self.store.changes[changes:]))
         found = {chunk: None if chunk in self._set_aside else self.store.get(chunk) for chunk in chunks}
-        here = [(chunk, one.version, one.length_bytes) for chunk, one in found.items() if one is not None]
+        here = [(chunk, replica.version, replica.length_bytes) for chunk, replica in found.items() if replica is not None]
         columns = np.array(here, dtype=np.int64).reshape(-1, 3).T
-        return columns[0], columns[1], columns[2], np.array([one for one in chunks if found[one] is None], dtype=np.int64)
+        return (
+            columns[0],
+            columns[1],
+            columns[2],
+            np.array([number for number in chunks if found[number] is None], dtype=np.int64),
+        )
 
     def stored(self, chunk: int) -> Stored | None:
         """The replica of ``chunk``, checked; None when there is none, or its blocks are read one by one."""
@@ -333,7 +338,7 @@ class ContentsOfDisk:
         chunks = self._keeper.store.on_disk(self._disk.index).tolist()
         first = int(hit * len(chunks))
         # The first replica after the draw that is another one, and not empty.
-        others = (one for one in (*chunks[first:], *chunks[:first]) if one != chunk and self._extents(one))
+        others = (other for other in (*chunks[first:], *chunks[:first]) if other != chunk and self._extents(other))
         victim = next(others, None) if extents else None
         if victim is None:
             return None

@@ -236,7 +236,9 @@ class BlockChunk:
         if all(isinstance(reply, expected) for reply in replies.values()):
             return None
         others = {server: reply for server, reply in replies.items() if not isinstance(reply, expected)}
-        self._reason = "; ".join([f"{self._calls.address_of(one)}: {_said(reply)}" for one, reply in others.items()])
+        self._reason = "; ".join(
+            [f"{self._calls.address_of(replica)}: {_said(reply)}" for replica, reply in others.items()]
+        )
         failed = tuple([server for server, reply in others.items() if not getattr(reply, "closed", False)])
         self._calls.suspects.failed(failed, self._calls.sim.now)
         return failed

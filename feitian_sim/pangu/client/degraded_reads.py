@@ -92,17 +92,17 @@ class CodedReads:
                 )
                 return Pull(pulled, failed)
             requests = {
-                one: PullChunk(
-                    stripe.chunks[one], stripe.versions[one], offset_bytes, size_bytes, traffic_class=traffic_class
+                source: PullChunk(
+                    stripe.chunks[source], stripe.versions[source], offset_bytes, size_bytes, traffic_class=traffic_class
                 )
-                for one in wanted
+                for source in wanted
             }
             ended = self._sim.event()
             PieceReads(self._endpoint, self._address_of, stripe, requests, self._deadline_ns, ended.succeed)
             reads: PieceReads = yield ended
             self._suspects.failed(reads.silent, self._sim.now)
             got.update(reads.got)
-            missing |= mask_of(one for one in wanted if one not in got)
+            missing |= mask_of(source for source in wanted if source not in got)
             read_bytes, failed = read_bytes + reads.moved_bytes, failed + len(reads.failed)
         return Pull(None, failed, f"too few pieces of the stripe of chunk {place.chunk} can be read")
 
@@ -114,4 +114,4 @@ class CodedReads:
         reads = stripe.reads(self._code, piece, missing | suspect, order) or stripe.reads(
             self._code, piece, missing, order
         )
-        return None if reads is None else [one for one in reads if one not in got]
+        return None if reads is None else [source for source in reads if source not in got]

@@ -108,13 +108,18 @@ class BlockedRepair:
         scheme, total = self._table.scheme, unblocked
         numbers = [number for number, source in enumerate(self._sources) if not source.times_s]
         sources = [self._sources[number] for number in numbers]
-        strikes = sum(float(one.strikes.sum()) * len(one.sizes) for one in sources if one.effect != "outage")
+        strikes = sum(
+            float(random_source.strikes.sum()) * len(random_source.sizes)
+            for random_source in sources
+            if random_source.effect != "outage"
+        )
         for fatal, share in _thresholds(scheme):
             for deficit in reversed(range(0 if self._spares.count and self._are_disks_blocked else 1, fatal)):
                 # With more servers than pieces, a larger deficit need not have destroyed every group.
                 is_last = deficit == fatal - 1 and self._spares.needed > scheme.width
                 any_group, each_group = (
-                    float(one[deficit : None if is_last else deficit + 1].sum()) for one in self._deficits
+                    float(distribution[deficit : None if is_last else deficit + 1].sum())
+                    for distribution in self._deficits
                 )
                 if any_group * strikes <= _NEGLIGIBLE * min(
                     total.incidents.value, total.groups.value / self._table.groups
@@ -308,7 +313,7 @@ class BlockedRepair:
                 singles.append((members >= 0, chance, source.effect == "loss"))
                 continue
             taken = servers if source.taken is None else np.rint(servers * source.taken / source.sizes).astype(np.int64)
-            for size, domains in zip(*(one.tolist() for one in np.unique(taken, return_counts=True)), strict=True):
+            for size, domains in zip(*(array.tolist() for array in np.unique(taken, return_counts=True)), strict=True):
                 each = source.chance if source.taken is None else 1.0
                 domain = chance[:, np.newaxis] * _binomial(np.array([each]), size)
                 domain[:, 0] += 1 - chance
@@ -316,11 +321,11 @@ class BlockedRepair:
                 mean += chance * each * size * domains
             lost, down = (lost + mean, down) if source.effect == "loss" else (lost, down + mean)
         if singles:
-            kinds, counts = np.unique(np.stack([one[0] for one in singles], axis=1), axis=0, return_counts=True)
+            kinds, counts = np.unique(np.stack([single[0] for single in singles], axis=1), axis=0, return_counts=True)
             for kind, count in zip(kinds, counts.tolist(), strict=True):
                 chance = np.zeros(len(times_s))
-                for (_, one, is_lost), strikes in zip(singles, kind.tolist(), strict=True):
-                    more = strikes * one * (1 - chance)
+                for (_, out_chance, is_lost), strikes in zip(singles, kind.tolist(), strict=True):
+                    more = strikes * out_chance * (1 - chance)
                     chance += more
                     lost, down = (lost + more * count, down) if is_lost else (lost, down + more * count)
                 out = _sum(out, _binomial(chance, count))

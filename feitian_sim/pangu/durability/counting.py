@@ -56,7 +56,9 @@ def counted_losses(
             hazard = hazard_of(each.incidents, strikes) if source.times_s else each.incidents * strikes
             total += Losses(each.incidents * strikes, hazard, each.groups * strikes, each.size_bytes * strikes)
     if single:
-        total += _overlaps(table, [sources.index(one) for one in single], sources, waits, span, precision, stream)
+        total += _overlaps(
+            table, [sources.index(single_source) for single_source in single], sources, waits, span, precision, stream
+        )
     is_timed = all(source.times_s for source in destroying)
     if bursts and not is_timed:
         left_out.append("failures during the repair of a burst")
@@ -156,12 +158,12 @@ def _overlaps(
     scheme, own = table.scheme, [sources[number] for number in numbers]
     # Disks of one kind are affected by the same sources. A piece gets its share of the damage of its disk.
     used = table.pieces_on > 0
-    kinds, kind = np.unique(np.stack([one.member[used] >= 0 for one in own], axis=1), axis=0, return_inverse=True)
+    kinds, kind = np.unique(np.stack([source.member[used] >= 0 for source in own], axis=1), axis=0, return_inverse=True)
     pieces = np.bincount(kind.ravel(), weights=table.pieces_on[used])
     per_piece = np.bincount(kind.ravel()) / pieces
-    exposure = kinds * np.where([one.effect == "damage" for one in own], per_piece[:, np.newaxis], 1.0)
+    exposure = kinds * np.where([source.effect == "damage" for source in own], per_piece[:, np.newaxis], 1.0)
     integral = _OverlapIntegral(waits, numbers, span.horizon_s, scheme.width - scheme.data_count)
-    rates, repeats = np.unique(np.stack([span.strikes(one) for one in own], axis=1), axis=0, return_counts=True)
+    rates, repeats = np.unique(np.stack([span.strikes(source) for source in own], axis=1), axis=0, return_counts=True)
     groups, chunks, missing = np.zeros(3), np.zeros(3), 0.0
     for count in range(scheme.fewest_fatal, scheme.width - scheme.data_count + 2):
         # Orderings of ``count`` pieces in which the last one makes the set fatal.
@@ -177,7 +179,7 @@ def _overlaps(
     if next_order > _NEXT_ORDER:
         raise Degenerate(f"a piece is missing {missing:.1%} of the time, which is too often for a sum of rare overlaps")
     lost, size_bytes = (
-        Amount(*one.tolist()).widened(next_order + _NUMERICAL) for one in (groups, chunks * table.mean_length)
+        Amount(*bounds.tolist()).widened(next_order + _NUMERICAL) for bounds in (groups, chunks * table.mean_length)
     )
     incidents = lost * _incidents_per_overlap(table, own, waits, precision, stream)
     return Losses(incidents, incidents, lost, size_bytes)
@@ -193,7 +195,9 @@ class _OverlapIntegral:
         ends = np.unique(np.concatenate([[0.0], longest_s * steps, quantiles.ravel()]))
         ages_s, self._widths = (ends[1:] + ends[:-1]) / 2, np.diff(ends)
         #: The probability that a repair still waits: [levels, sources, ages].
-        waiting = np.array([[waits.outlasting(one, 1 + at, ages_s) for one in numbers] for at in range(max(1, levels))])
+        waiting = np.array(
+            [[waits.outlasting(number, 1 + at, ages_s) for number in numbers] for at in range(max(1, levels))]
+        )
         if waits.is_serial:
             waiting[1:] = 1.0
         # After a failure that is detected sooner than others, the master may see a lower level than the true one.
@@ -229,7 +233,7 @@ def _incidents_per_overlap(
     If groups are repaired one by one, only some of them may still be waiting. The interval then extends to 1.
     """
     scheme, shares = table.scheme, []
-    for source in {one.unit: one for one in sources if one.effect == "loss"}.values():
+    for source in {candidate.unit: candidate for candidate in sources if candidate.effect == "loss"}.values():
 
         def draw(source: Source = source) -> Episode:
             group, count = stream.integer(table.groups), scheme.fewest_fatal
@@ -237,10 +241,10 @@ def _incidents_per_overlap(
             return Episode(group, (), (source, members[members >= 0]))
 
         shares.append(incidents_per_group(table, draw, precision))
-    is_everywhere = all((one.member[table.pieces_on > 0] >= 0).all() for one in sources)
-    if not waits.is_shared or not is_everywhere or any(one.effect == "damage" for one in sources):
+    is_everywhere = all((candidate.member[table.pieces_on > 0] >= 0).all() for candidate in sources)
+    if not waits.is_shared or not is_everywhere or any(candidate.effect == "damage" for candidate in sources):
         shares.append(Amount.exact(1.0))
     if len(shares) == 1:
         return shares[0]
-    low, high = min(one.low for one in shares), min(1.0, max(one.high for one in shares))
-    return Amount(math.sqrt(low * high), low, high, min(one.effective for one in shares))
+    low, high = min(share.low for share in shares), min(1.0, max(share.high for share in shares))
+    return Amount(math.sqrt(low * high), low, high, min(share.effective for share in shares))

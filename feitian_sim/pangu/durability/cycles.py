@@ -69,7 +69,7 @@ class _Cycles:
     back: Floats
 
     def __getitem__(self, rows: Flags | Ints) -> _Cycles:
-        return _Cycles(*(getattr(self, one.name)[rows] for one in fields(self)))
+        return _Cycles(*(getattr(self, part.name)[rows] for part in fields(self)))
 
     @property
     def missing(self) -> Flags:
@@ -90,11 +90,11 @@ def biased_losses(
     batches: list[_Cycles] = []
     while len(batches) * batch < config.cycles:
         batches.append(sampler.run(batch))
-        weights = np.concatenate([one.weight for one in batches])
+        weights = np.concatenate([cycles.weight for cycles in batches])
         if Amount.mean_of(weights, len(batches) * batch).error_ratio <= config.precision:
             break
     count = len(batches) * batch
-    ended = _Cycles(*(np.concatenate([getattr(one, part.name) for one in batches]) for part in fields(_Cycles)))
+    ended = _Cycles(*(np.concatenate([getattr(cycles, part.name) for cycles in batches]) for part in fields(_Cycles)))
     # Cycles start only while the group is whole.
     busy_ratio = sampler.busy_s / sampler.count / (span.bin_s * (span.after - span.first))
     ended.weight *= table.groups / (1 + busy_ratio)
@@ -160,14 +160,14 @@ class _Sampler:
                 break
             self._advance(cycles, step)
         self.given_up += float(cycles.weight.sum())
-        return _Cycles(*(np.concatenate([getattr(one, part.name) for one in lost]) for part in fields(_Cycles)))
+        return _Cycles(*(np.concatenate([getattr(batch, part.name) for batch in lost]) for part in fields(_Cycles)))
 
     def _begin(self, count: int) -> _Cycles:
         """Cycles after their first failure. A weight is the number of such cycles of one group in the span."""
         group = self._table.drawn(self._stream, count)
         disks = self._table.disks[group].astype(np.int64)
         exposure, alone = (
-            np.stack(one, axis=1) for one in zip(*(self._exposure(s, disks) for s in self._sources), strict=True)
+            np.stack(arrays, axis=1) for arrays in zip(*(self._exposure(s, disks) for s in self._sources), strict=True)
         )
         cycles = _Cycles(
             group, np.zeros(count), np.ones(count), np.full(count, -1),
@@ -401,7 +401,7 @@ def _incidents_per_group(
         for column in () if waits.is_shared else columns[steps < steps.max()].tolist():
             age_s = lost.now[row : row + 1] - lost.begun[row, column]
             waiting *= float(waits.outlasting(lost.cause[row, column], lost.level[row, column], age_s)[0])
-        earlier = tuple(one for one in strikes[:-1] if one is not None)
+        earlier = tuple(strike for strike in strikes[:-1] if strike is not None)
         return Episode(int(lost.group[row]), earlier, strikes[-1], waiting, float(natural[row] / biased[row]))
 
     return incidents_per_group(table, draw, precision)

@@ -46,7 +46,7 @@ class Amount:
     def __add__(self, other: Amount) -> Amount:
         """The sum. The ends of the intervals are added, which holds however the errors are correlated."""
         value = self.value + other.value
-        spread = plain_sum((one.value / value) ** 2 / one.effective for one in (self, other) if one.value)
+        spread = plain_sum((term.value / value) ** 2 / term.effective for term in (self, other) if term.value)
         effective = 1 / spread if spread else math.inf if value else min(self.effective, other.effective)
         return Amount(value, self.low + other.low, self.high + other.high, effective)
 
@@ -117,7 +117,7 @@ class Losses:
 
     def widened(self, share: float) -> Losses:
         """See :meth:`Amount.widened`."""
-        return Losses(*(one.widened(share) for one in (self.incidents, self.hazard, self.groups, self.size_bytes)))
+        return Losses(*(amount.widened(share) for amount in (self.incidents, self.hazard, self.groups, self.size_bytes)))
 
     @property
     def effective(self) -> float:

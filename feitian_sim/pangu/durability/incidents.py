@@ -44,7 +44,7 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
     shares = np.zeros(0)
     while True:
         episodes = [draw() for _ in range(SETS_AT_ONCE)]
-        shares = np.concatenate([shares, _shares(table, episodes) * [one.weight for one in episodes]])
+        shares = np.concatenate([shares, _shares(table, episodes) * [episode.weight for episode in episodes]])
         mean = Amount.mean_of(shares, len(shares))
         is_dear = len(shares) // SETS_AT_ONCE * table.disks.size >= _PIECES
         if len(shares) >= _FEWEST and (mean.error_ratio <= precision or is_dear or len(shares) >= _MOST):
@@ -54,14 +54,16 @@ def incidents_per_group(table: PieceTable, draw: Callable[[], Episode], precisio
 
 def _shares(table: PieceTable, episodes: Sequence[Episode]) -> Floats:
     """The expected 1/K of each episode; 0 where an earlier failure event already was the incident."""
-    earlier = failed_disks(table, [one.earlier for one in episodes])
-    last = failed_disks(table, [() if one.last is None else (one.last,) for one in episodes])
+    earlier = failed_disks(table, [episode.earlier for episode in episodes])
+    last = failed_disks(table, [() if episode.last is None else (episode.last,) for episode in episodes])
     sets, groups = table.destroyed(earlier | last)
     before = table.scheme.fatal(table.missing(earlier, sets, groups))
     at_once = table.scheme.fatal(table.missing(last, sets, groups)) & ~before
-    others = groups != np.array([one.group for one in episodes])[sets]
+    others = groups != np.array([episode.group for episode in episodes])[sets]
     counts = [np.bincount(sets[kind & others], minlength=len(episodes)) for kind in (before, at_once, ~before & ~at_once)]
-    return np.array([_share(one.waiting, *map(int, found)) for one, *found in zip(episodes, *counts, strict=True)])
+    return np.array(
+        [_share(episode.waiting, *map(int, found)) for episode, *found in zip(episodes, *counts, strict=True)]
+    )
 
 
 def _share(waiting: float, before: int, certain: int, possible: int) -> float:

@@ -52,10 +52,10 @@ def judged(findings: Mapping[Method, Finding], closed_form: Amount | None, doubt
     the same waits, so it is left out when the two are compared.
     """
     verdicts = {}
-    for method, one in findings.items():
-        refused = one.refused or _objection(one, findings, closed_form, doubt)
-        losses = one.losses if one.losses is None or method == "plain" else one.losses.widened(doubt)
-        verdicts[method] = replace(one, losses=losses, refused=refused)
+    for method, finding in findings.items():
+        refused = finding.refused or _objection(finding, findings, closed_form, doubt)
+        losses = finding.losses if finding.losses is None or method == "plain" else finding.losses.widened(doubt)
+        verdicts[method] = replace(finding, losses=losses, refused=refused)
     return verdicts
 
 
@@ -93,11 +93,15 @@ def _objection(finding: Finding, findings: Mapping[Method, Finding], closed_form
 def best(findings: Mapping[Method, Finding]) -> Finding | None:
     """The best accepted finding: a complete one before a bound, then the simulation, then the more precise."""
 
-    def rank(one: Finding) -> tuple[bool, bool, float]:
-        assert one.losses is not None, one
-        error = one.losses.incidents.error_ratio + one.losses.size_bytes.error_ratio
+    def rank(finding: Finding) -> tuple[bool, bool, float]:
+        assert finding.losses is not None, finding
+        error = finding.losses.incidents.error_ratio + finding.losses.size_bytes.error_ratio
         # Of two lower bounds the higher one says more.
-        return bool(one.left_out), one.method != "plain", -one.losses.size_bytes.value if one.left_out else error
+        return (
+            bool(finding.left_out),
+            finding.method != "plain",
+            -finding.losses.size_bytes.value if finding.left_out else error,
+        )
 
-    believed = [one for one in findings.values() if not one.refused]
+    believed = [candidate for candidate in findings.values() if not candidate.refused]
     return min(believed, key=rank) if believed else None

@@ -120,7 +120,7 @@ def _measured(table: PieceTable, source: Source, level: int, probe: Probe, strea
         else:
             probes.append(np.full(QUANTILES, math.inf))
         pieces += len(groups)
-        means = np.array([one.mean() for one in probes])
+        means = np.array([quantiles.mean() for quantiles in probes])
         if len(probes) == 1 and pieces >= _LARGE:
             error = _ERROR_OF_ONE
             break
@@ -143,7 +143,7 @@ def _strike(table: PieceTable, source: Source, group: int, level: int, stream: S
         return None
     spared = members[~is_hit & (members >= 0)]
     domains = source.domain[hit]
-    struck = np.concatenate([source.completed(hit[domains == one], spared, stream) for one in np.unique(domains)])
+    struck = np.concatenate([source.completed(hit[domains == domain], spared, stream) for domain in np.unique(domains)])
     if source.taken is not None and len(struck) < source.taken[np.unique(domains)].sum():
         # One event takes more members than the group can spare.
         return None

@@ -207,7 +207,7 @@ class ScrubFindsDamage(Invariant):
     @on("hardware.disk_failed")
     def _disk(self, now_ns: int, fact: hardware_facts.DiskFailed) -> None:
         for known in (self._damaged, self._aside):
-            for replica in [one for one in known if one[0] == fact.machine]:
+            for replica in [key for key in known if key[0] == fact.machine]:
                 del known[replica]
 
     @on("hardware.process_ended")

@@ -196,7 +196,7 @@ class FileTreeModel:
         if chunk.length_bytes != _OPEN:
             return f"chunk {fact.chunk} is sealed: what it holds is acknowledged"
         self.sum ^= _hash(self.chunks.pop(fact.chunk).line(fact.chunk))
-        self._put(chunk.path, [one for one in self._take(chunk.path) if one != str(fact.chunk)])
+        self._put(chunk.path, [entry for entry in self._take(chunk.path) if entry != str(fact.chunk)])
         return ""
 
     # Helpers
@@ -205,7 +205,7 @@ class FileTreeModel:
         return path in self.files or f"{path}/" in self.directories
 
     def _has_children(self, path: str) -> bool:
-        return any(one.startswith(path) and one != path for one in (*self.files, *self.directories))
+        return any(name.startswith(path) and name != path for name in (*self.files, *self.directories))
 
     def _make(self, path: str) -> None:
         while path and path not in self.directories:

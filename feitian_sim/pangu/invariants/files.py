@@ -145,7 +145,9 @@ class ReplicasComeBack(Invariant):
             # Damage is beyond the budget, and the core has no good copy to repair from. PG1 checks whether one is left.
             return
         # Damage that no read or scrub has detected yet cannot be repaired. PG13 checks the scrubs.
-        unnoticed = [one for one in fact.believed.split() if one not in (*holders, *self._found.get(fact.chunk, ()))]
+        unnoticed = [
+            server for server in fact.believed.split() if server not in (*holders, *self._found.get(fact.chunk, ()))
+        ]
         if len(holders) + min(len(unnoticed), self._damaged[fact.chunk]) < min(self._wanted, fact.living_servers):
             where = " ".join(holders) or "no server"
             self.broken(now_ns, f"chunk {fact.chunk} is held by {where} alone, with {fact.living_servers} servers up")

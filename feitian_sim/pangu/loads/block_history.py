@@ -30,8 +30,8 @@ class BlockHistory:
         self._sim: Simulation = context.sim
         self._clients = pangu_clients(context, self.name, self.config.clients, "online")
         numbers = range(self.config.clients)
-        self._draws = [context.stream(self.name, f"client-{one}", "choice") for one in numbers]
-        self._pauses = [context.stream(self.name, f"client-{one}", "think") for one in numbers]
+        self._draws = [context.stream(self.name, f"client-{number}", "choice") for number in numbers]
+        self._pauses = [context.stream(self.name, f"client-{number}", "think") for number in numbers]
         # Writes of each client: every value is written once.
         self._writes = [0 for _ in numbers]
 

@@ -39,7 +39,7 @@ class FileHistory(HistoryOfSteps):
         self._sim: Simulation = context.sim
         self._clients = pangu_clients(context, self.name, self.config.clients)
         numbers = range(self.config.clients)
-        self._targets = [context.stream(self.name, f"client-{one}", "target") for one in numbers]
+        self._targets = [context.stream(self.name, f"client-{number}", "target") for number in numbers]
         self._content = self._sim.event()
         self._recorder = HistoryRecorder(context, self.name, self.config, self.config.ratios, self)
 

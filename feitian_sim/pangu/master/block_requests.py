@@ -298,8 +298,8 @@ class BlockRequests:
         if isinstance(request, ReopenChunk):
             return [Reply(ticket, self._told(request.chunk))]
         opened: list[OpenChunk] = []
-        for one in chunks:
-            told = self._told(one)
+        for chunk in chunks:
+            told = self._told(chunk)
             if isinstance(told, Failed):
                 return [Reply(ticket, told)]
             opened.append(told)

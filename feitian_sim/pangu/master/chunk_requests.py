@@ -455,7 +455,7 @@ class ChunkRequests:
     def place(self, ticket: int, request: AddChunk | LeaseLast | ExtendLog, now_ns: int) -> list[Effect]:
         """Add a chunk to the end of a file, on servers that the policy chooses."""
         context = self._context
-        silent = tuple(one for one in self._suspects.avoided(now_ns) if one not in request.exclude)
+        silent = tuple(suspect for suspect in self._suspects.avoided(now_ns) if suspect not in request.exclude)
         try:
             try:
                 servers = self._chosen(request, (*request.exclude, *silent))

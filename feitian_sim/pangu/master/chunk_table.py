@@ -177,8 +177,8 @@ class ChunkTable:
         if self.stripes is not None and self.is_coded(chunk):
             gone = self.stripes.delete(chunk)
             self.settled += gone
-        for one in gone:
-            self._present = written(self._present, one, False)
+        for removed in gone:
+            self._present = written(self._present, removed, False)
         self.direct.pop(chunk, None)
         self.blocks.pop(chunk, None)
         return gone

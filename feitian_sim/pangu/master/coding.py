@@ -164,7 +164,9 @@ class Coder:
         holders = context.locations.servers_of(data)
         targets = _assigned(servers, holders)
         sources = [
-            target if target in held else min(held, key=lambda one: (one in avoided, (one + chunk) % context.view.count))
+            target
+            if target in held
+            else min(held, key=lambda server: (server in avoided, (server + chunk) % context.view.count))
             for chunk, target, held in zip(data, targets, holders, strict=False)
         ]
         parities = range(table.count, table.count + code.width - code.data_count)
@@ -238,7 +240,7 @@ def _assigned(servers: tuple[int, ...], holders: list[tuple[int, ...]]) -> tuple
     left = list(servers)
     kept: dict[int, int] = {}
     for piece, held in enumerate(holders):
-        server = next((one for one in held if one in left), None)
+        server = next((holder for holder in held if holder in left), None)
         if server is not None:
             kept[piece] = server
             left.remove(server)

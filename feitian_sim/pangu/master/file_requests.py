@@ -268,9 +268,11 @@ class FileRequests:
 
     def _with_stripes(self, places: tuple[ChunkPlace, ...], stripes: StripeLocations) -> tuple[ChunkPlace, ...]:
         is_coded = self._context.state.chunks.is_coded
-        numbers = {one.chunk: stripes.table.place_of(one.chunk)[0] for one in places if is_coded(one.chunk)}
+        numbers = {place.chunk: stripes.table.place_of(place.chunk)[0] for place in places if is_coded(place.chunk)}
         found = {number: stripes.place(number) for number in dict.fromkeys(numbers.values())}
-        return tuple([replace(one, stripe=found[numbers[one.chunk]]) if one.chunk in numbers else one for one in places])
+        return tuple(
+            [replace(place, stripe=found[numbers[place.chunk]]) if place.chunk in numbers else place for place in places]
+        )
 
 
 def client_of(holder: str) -> str:

@@ -122,6 +122,11 @@ class HotChunks:
         free = view.candidates(taken, length_bytes).tolist()
         return min(
             free,
-            key=lambda one: (racks.get(int(view.rack[one]), 0), self._on.get(one, 0), float(used[one]), one),
+            key=lambda candidate: (
+                racks.get(int(view.rack[candidate]), 0),
+                self._on.get(candidate, 0),
+                float(used[candidate]),
+                candidate,
+            ),
             default=None,
         )

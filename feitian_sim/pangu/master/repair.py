@@ -323,7 +323,9 @@ class RepairPlanner:
                 del self._waiting[chunk]
                 return False
             together = [chunk] if stripes is None else stripes.members(chunk)
-            self._begun.update({one: None for one in together if one == chunk or not self._locations.copies(one)})
+            self._begun.update(
+                {member: None for member in together if member == chunk or not self._locations.copies(member)}
+            )
         if self._place(chunk) != left:
             self._queues[self._place(chunk)].append(chunk)
             return False
@@ -361,13 +363,15 @@ class RepairPlanner:
     def _plan_piece(self, stripes: StripeLocations, chunk: int, now_ns: int) -> Clone | None:
         view, stripe = self._view, stripes.place(stripes.table.place_of(chunk)[0])
         holders = [server for server in stripe.servers if server != NONE]
-        full = [one for one in holders if view.clones_out[one] >= self.most_clones[one] or one in self._kept]
+        full = [
+            holder for holder in holders if view.clones_out[holder] >= self.most_clones[holder] or holder in self._kept
+        ]
         reads = stripes.reads(chunk, stripe, view.clones_out, full, self._tried.get(chunk, ()))
         if reads is None:
             self._awaited.update(dict.fromkeys(holders))
             self._defer(_SOURCES_BUSY)
             return None
-        coming = (self._running[one].target for one in stripe.chunks if one in self._running)
+        coming = (self._running[member].target for member in stripe.chunks if member in self._running)
         beside, length_bytes = tuple(dict.fromkeys((*holders, *coming))), int(self._chunks.lengths[chunk])
         try:
             busy = self._full_targets() | self._on_taken_racks(chunk, beside, length_bytes)
@@ -509,7 +513,11 @@ class RepairPlanner:
             return free[self._stream.integer(len(free))]
         tried = self._tried.get(chunk, ())
         # Equally loaded sources take turns by chunk, so that the load spreads over all of them.
-        return min(free, key=lambda one: (one in tried, int(out[one]), (one + chunk) % len(out)), default=None)
+        return min(
+            free,
+            key=lambda candidate: (candidate in tried, int(out[candidate]), (candidate + chunk) % len(out)),
+            default=None,
+        )
 
     def _defer(self, reason: str) -> None:
         self.put_off[reason] = self.put_off.get(reason, 0) + 1

@@ -132,7 +132,9 @@ class ReplicaTracker:
         Such a copy would look like one too many, and may be the only one of its piece a moment later.
         """
         context = self._context
-        coming = [one for one in context.coming_to(report.server) if report.server not in context.locations.servers(one)]
+        coming = [
+            chunk for chunk in context.coming_to(report.server) if report.server not in context.locations.servers(chunk)
+        ]
         if not coming:
             return report
         if np.isin(report.gone, coming).any():
@@ -357,7 +359,7 @@ class ReplicaTracker:
             return server == context.stripes.table.home(chunk)
         others = list(context.group(chunk))
         others.remove(holder)
-        shares = [(one in others, bool(rack[one] in rack[others])) for one in (server, holder)]
+        shares = [(candidate in others, bool(rack[candidate] in rack[others])) for candidate in (server, holder)]
         return shares[0] < shares[1]
 
     def _gone(self, server: int, chunks: Ints, cause: str, now_ns: int) -> list[Effect]:

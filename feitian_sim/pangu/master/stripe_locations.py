@@ -23,7 +23,7 @@ class StripeLocations:
 
     def members(self, chunk: int) -> list[int]:
         """All chunks of the stripe."""
-        return [one for one in self.table.members(self.table.place_of(chunk)[0]) if one != NONE]
+        return [member for member in self.table.members(self.table.place_of(chunk)[0]) if member != NONE]
 
     def servers(self, chunk: int) -> tuple[int, ...]:
         """The servers of all pieces of the stripe."""
@@ -73,5 +73,5 @@ class StripeLocations:
         if found is None or fewest is None or len(found) > len(fewest):
             return None
         width = self.code.width
-        order = sorted(range(width), key=lambda one: (load.item(stripe.servers[one]), (one + chunk) % width))
+        order = sorted(range(width), key=lambda index: (load.item(stripe.servers[index]), (index + chunk) % width))
         return stripe.reads(self.code, piece, missing, order)

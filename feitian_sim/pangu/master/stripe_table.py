@@ -64,7 +64,7 @@ class StripeTable:
         if self.of_files(stripe):
             return []
         self.removed_count += 1
-        return [one for one in self.members(stripe) if one != NONE]
+        return [member for member in self.members(stripe) if member != NONE]
 
     def place_of(self, chunk: int) -> tuple[int, int]:
         """The stripe of a coded chunk, and its piece in it."""

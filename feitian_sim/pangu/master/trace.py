@@ -93,7 +93,7 @@ def clone_ordered(context: MasterContext, command: CloneChunk | RebuildPiece, ta
     else:
         # Of several sources the one that is nearest to its limit.
         sources = [command.stripe.servers[piece] for piece in command.reads]
-        source, instead = max(sources, key=lambda one: view.clones_out[one] - most[one], default=target), -1
+        source, instead = max(sources, key=lambda server: view.clones_out[server] - most[server], default=target), -1
     return CloneOrdered(
         epoch=context.incarnation,
         chunk=command.chunk,
@@ -155,9 +155,9 @@ def drops_ordered(
             length_bytes=int(table.lengths[chunk]),
             is_coded=is_coded,
             wanted=1 if is_coded else context.config.replicas,
-            listed=" ".join(view.names[one] for one in context.locations.servers(chunk) if view.alive[one]),
+            listed=" ".join(view.names[holder] for holder in context.locations.servers(chunk) if view.alive[holder]),
             is_new=cause is not None and (chunk, server) in _copies_of(cause),
-            named=" ".join(view.names[one] for one in table.blocks[chunk].servers) if chunk in table.blocks else "",
+            named=" ".join(view.names[member] for member in table.blocks[chunk].servers) if chunk in table.blocks else "",
         )
 
 

@@ -283,18 +283,18 @@ class GroundTruth:
             version = int(state.chunks.versions[chunk]) if needed else 0
             length_bytes = int(state.chunks.lengths[chunk]) if needed else 0
             good = [
-                one
-                for one, keeper in self._keepers.items()
-                if _is_good(keeper, chunk, version, length_bytes) and state.chunks.counts_on(chunk, one)
+                holder
+                for holder, keeper in self._keepers.items()
+                if _is_good(keeper, chunk, version, length_bytes) and state.chunks.counts_on(chunk, holder)
             ]
-            others = sum(one != server and not self._keepers[one].machine.is_switched_off for one in good)
+            others = sum(holder != server and not self._keepers[holder].machine.is_switched_off for holder in good)
             name = self._keepers[server].machine.name
             stripes = state.chunks.stripes if needed and state.chunks.is_coded(chunk) else None
             self._sim.emit(ReplicaDropped(name, chunk, needed and stripes is None, server in good, others))
             if stripes is not None and server in good and others:
                 self._sim.emit(PieceDropped(name, chunk, False, 0))
             elif stripes is not None and server in good:
-                rest = {one: keeper for one, keeper in self._keepers.items() if not keeper.machine.is_switched_off}
+                rest = {holder: keeper for holder, keeper in self._keepers.items() if not keeper.machine.is_switched_off}
                 stripe, piece = stripes.place_of(chunk)
                 missing = StripeOnDisks(state.chunks, stripe, rest).missing | 1 << piece
                 self._sim.emit(PieceDropped(name, chunk, True, missing.bit_count()))

@@ -35,7 +35,7 @@ class Masters:
     @property
     def recovering_since_ns(self) -> int | None:
         """Since when an elected master has been recovering its state; None if there is none."""
-        return next((since_ns for one in self.servers if (since_ns := one.recovering_since_ns) is not None), None)
+        return next((since_ns for server in self.servers if (since_ns := server.recovering_since_ns) is not None), None)
 
     @property
     def term(self) -> LeaderTerm | None:

@@ -117,12 +117,16 @@ class ReplicaWitness:
                 if replica is None or replica.blocks is None or replica.version < table.versions[chunk]:
                     continue
                 if _is_sound(keeper, chunk, replica):
-                    values = (b"" if one is None else one.extent.value for one in map(replica.blocks.get, range(count)))
+                    values = (
+                        b"" if block is None else block.extent.value for block in map(replica.blocks.get, range(count))
+                    )
                     self._sim.emit(BlocksHeld(keeper.machine.name, path, first, values_of(values)))
             first += count
 
 
 def _is_sound(keeper: LocalReplicas, chunk: int, replica: Replica) -> bool:
     blocks = () if replica.blocks is None else replica.blocks.items()
-    matches = checksum(replica.extents) == replica.crc and all(checksum((one.extent,)) == one.crc for _, one in blocks)
+    matches = checksum(replica.extents) == replica.crc and all(
+        checksum((block.extent,)) == block.crc for _, block in blocks
+    )
     return matches and replica.readable and not keeper.is_set_aside(chunk)

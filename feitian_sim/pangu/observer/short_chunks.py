@@ -26,7 +26,7 @@ class ShortChunkSampling:
         self._keepers = [
             keeper
             for keeper in keepers
-            if any(matches(one, keeper.machine.name, keeper.machine.kind) for one in patterns)
+            if any(matches(pattern, keeper.machine.name, keeper.machine.kind) for pattern in patterns)
         ]
         self._told: dict[str, int] = {}
 

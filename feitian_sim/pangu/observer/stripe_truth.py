@@ -49,14 +49,16 @@ class StripeOnDisks:
         reads = self._place.reads(self._code, piece, self.missing)
         if reads is None:
             return None
-        read = {one: self._copies[one][self._place.servers[one]] for one in reads}
+        read = {source_piece: self._copies[source_piece][self._place.servers[source_piece]] for source_piece in reads}
         return decoded(self._code, self._place, piece, read)
 
     def told(self, locations: Locations, names: Sequence[str]) -> StripeTold:
         """The stripe as a fact, beside the ``locations`` that the master knows."""
         chunks = self._place.chunks
         listed = {piece: locations.servers(chunks[piece]) for piece in self._copies}
-        listed_up = {piece: [one for one in servers if one in self._keepers] for piece, servers in listed.items()}
+        listed_up = {
+            piece: [holder for holder in servers if holder in self._keepers] for piece, servers in listed.items()
+        }
         rebuilt = {piece: self.rebuilt(piece) for piece in self._copies}
 
         def named(pieces: list[int]) -> str:
@@ -67,9 +69,15 @@ class StripeOnDisks:
             stripe=self._number,
             pieces=len(pieces),
             missing=named([piece for piece, copies in pieces if not copies]),
-            mislisted=named([piece for piece, copies in pieces if any(one not in copies for one in listed_up[piece])]),
+            mislisted=named(
+                [piece for piece, copies in pieces if any(holder not in copies for holder in listed_up[piece])]
+            ),
             wrong=named(
-                [piece for piece, copies in pieces if any(rebuilt[piece] not in (None, one) for one in copies.values())]
+                [
+                    piece
+                    for piece, copies in pieces
+                    if any(rebuilt[piece] not in (None, content) for content in copies.values())
+                ]
             ),
             servers=" ".join(names[server] for servers in listed.values() for server in servers),
             readable=not self._code.is_fatal(self.missing),

@@ -147,11 +147,11 @@ def not_taken(servers: Ints, chosen: Ints) -> npt.NDArray[np.bool_]:
     return _differs(servers, chosen.T)
 
 
-def _differs(one: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.integer]]) -> npt.NDArray[np.bool_]:
+def _differs(values: npt.NDArray[np.integer], columns: Iterable[npt.NDArray[np.integer]]) -> npt.NDArray[np.bool_]:
     """Mask of the rows in which ``values`` differs from every column. Column by column, since rows are short."""
-    differs = np.ones(len(one), dtype=np.bool_)
+    differs = np.ones(len(values), dtype=np.bool_)
     for column in columns:
-        differs &= column != one
+        differs &= column != values
     return differs
 
 

@@ -61,7 +61,9 @@ class LocalReconstruction(Redundancy):
     def local_groups(self) -> tuple[int, ...]:
         """The mask of each local group: its chunks and its parity."""
         size = self.group_size
-        return tuple(mask_of((*range(one * size, (one + 1) * size), self.k + one)) for one in range(self.local_count))
+        return tuple(
+            mask_of((*range(group * size, (group + 1) * size), self.k + group)) for group in range(self.local_count)
+        )
 
     @cached_property
     def _group_of(self) -> tuple[int, ...]:
@@ -129,12 +131,12 @@ class LocalReconstruction(Redundancy):
         missing |= 1 << piece
         group = self._group_of[piece]
         if group & missing == 1 << piece:
-            return tuple(one for one in range(self.width) if (group & ~missing) >> one & 1)
+            return tuple(other for other in range(self.width) if (group & ~missing) >> other & 1)
         there = self._there(missing, order)
-        data = [one for one in there if one < self.k]
+        data = [other for other in there if other < self.k]
         first_global = self.k + self.local_count
-        local = [one for one in there if self.k <= one < first_global and self._group_of[one] & missing]
-        chosen = [*data, *local, *(one for one in there if one >= first_global)][: self.k]
+        local = [other for other in there if self.k <= other < first_global and self._group_of[other] & missing]
+        chosen = [*data, *local, *(other for other in there if other >= first_global)][: self.k]
         return tuple(sorted(chosen)) if len(chosen) == self.k else None
 
     def read_counts(self, pieces: npt.NDArray[np.integer], missing: Masks) -> npt.NDArray[np.int8]:

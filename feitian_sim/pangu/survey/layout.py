@@ -107,9 +107,9 @@ class Layout:
             codes = np.unique(pairs[:, 0] * count + pairs[:, 1])
             return np.bincount(np.concatenate([codes // count, codes % count]), minlength=count)[self.servers]
         together = np.zeros((count, count), dtype=np.bool_)
-        for one in range(self.replicas):
+        for column in range(self.replicas):
             for other in range(self.replicas):
-                if one != other:
-                    together[self.sets[:, one], self.sets[:, other]] = True
+                if column != other:
+                    together[self.sets[:, column], self.sets[:, other]] = True
         widths: Ints = together.sum(axis=1)[self.servers]
         return widths

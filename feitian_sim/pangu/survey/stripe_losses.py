@@ -46,7 +46,9 @@ def stripe_burst_risk(layout: Layout, code: Redundancy, failures: int, stream: S
     def held(count: int) -> Ints:
         hits = np.searchsorted(steps, stream.uniforms(count) * steps[-1], side="right").tolist()
         picked = rows[(stream.uniforms(count) * len(rows)).astype(np.int64)]
-        bursts = [_burst(layout, code, row, one, failures, stream) for row, one in zip(picked, hits, strict=True)]
+        bursts = [
+            _burst(layout, code, row, hit_count, failures, stream) for row, hit_count in zip(picked, hits, strict=True)
+        ]
         words = (bursts[first : first + _WORD_BITS] for first in range(0, count, _WORD_BITS))
         return np.concatenate([_fatal_stripes(layout, code, rows, word) for word in words])
 
@@ -113,9 +115,11 @@ def stripe_domain_risk(layout: Layout, code: Redundancy, domain: npt.NDArray[np.
     fatal[single, :] = True
     # The other domain of a pair holds no piece of the stripe, or it holds some.
     chunks = int((alone.sum(axis=1) * (count - np.count_nonzero(masks, axis=1))).sum())
-    for one, other in combinations(range(code.width), 2):
-        both = code.lost_counts(masks[:, one] | masks[:, other]) * ((masks[:, one] != 0) & (masks[:, other] != 0))
+    for first_piece, other in combinations(range(code.width), 2):
+        both = code.lost_counts(masks[:, first_piece] | masks[:, other]) * (
+            (masks[:, first_piece] != 0) & (masks[:, other] != 0)
+        )
         chunks += int(both.sum())
-        fatal[where[both > 0, one], where[both > 0, other]] = True
+        fatal[where[both > 0, first_piece], where[both > 0, other]] = True
     pairs = math.comb(count, 2)
     return DomainRisk(count, 2, float((fatal | fatal.T)[np.triu_indices(count, 1)].sum()) / pairs, chunks / pairs)

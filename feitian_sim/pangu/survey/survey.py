@@ -99,7 +99,7 @@ class Survey:
             usd_per_tb_year=self.usd_per_usable_tb_year,
             moved_tb_usd=self.moved_tb_usd,
         )
-        return [layout, *(_burst_fact(one) for one in self.bursts)]
+        return [layout, *(_burst_fact(risk) for risk in self.bursts)]
 
 
 def _burst_fact(risk: BurstRisk) -> BurstSurveyed:

@@ -79,7 +79,7 @@ def packed_facts(run: StoredRun, rows: Mapping[str, Ints], packer: Packer) -> di
 def _table(run: StoredRun, kind: str, rows: Ints, packer: Packer) -> dict[str, Any]:
     columns = run.facts[kind]
     times_s = columns["time_s"][rows]
-    loads = [one.load for one in run.requests if one.kind == kind]
+    loads = [requests.load for requests in run.requests if requests.kind == kind]
     return {
         "name": kind,
         "loads": loads,

@@ -125,7 +125,7 @@ def _about(run: StoredRun) -> dict[str, Any]:
         "machines": list(run.machines),
         "servers": len(run.servers),
         "roles": {role: [run.machines[name] for name in names] for role, names in run.roles.items()},
-        "faults": [[one.kind, one.target, _instant(one.start_s), _instant(one.end_s)] for one in faults],
+        "faults": [[fault.kind, fault.target, _instant(fault.start_s), _instant(fault.end_s)] for fault in faults],
         "alarms": _alarms(run),
         "plots": [_plot(curves) for curves in curves_of(run)],
     }
@@ -137,7 +137,10 @@ def _expectations(run: StoredRun) -> list[dict[str, Any]]:
     for point in summary.get("points", ()):
         if {f"{key}={value}" for key, value in point["axes"].items()} == set(run.made.overrides):
             summary = point
-    return [{"text": one["text"], "held": one["ok"], "runs": one["runs"]} for one in summary.get("expectations", ())]
+    return [
+        {"text": expectation["text"], "held": expectation["ok"], "runs": expectation["runs"]}
+        for expectation in summary.get("expectations", ())
+    ]
 
 
 def _instant(time_s: float) -> float:
@@ -177,7 +180,7 @@ def _view(view: View, packer: Packer) -> dict[str, Any]:
             }
         )
     texts = {name: getattr(view, name) for name in ("id", "title", "about", "unit", "note")}
-    return texts | {"categories": [one._asdict() for one in view.categories], "choices": choices}
+    return texts | {"categories": [category._asdict() for category in view.categories], "choices": choices}
 
 
 def _plot(curves: Curves) -> dict[str, Any]:

@@ -31,8 +31,8 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     alarms, faults = alarms_of(run), faults_of(run)
     true = {position for position, _ in belonging(alarms, faults)}
     noticed = {number for _, number in noticing(alarms, faults)}
-    raised = [(one.rule, one.fired_s, one.resolved_s, number in true) for number, one in enumerate(alarms)]
-    happened = [(one.kind, one.start_s, one.end_s, number in noticed) for number, one in enumerate(faults)]
+    raised = [(alarm.rule, alarm.fired_s, alarm.resolved_s, number in true) for number, alarm in enumerate(alarms)]
+    happened = [(fault.kind, fault.start_s, fault.end_s, number in noticed) for number, fault in enumerate(faults)]
     kinds = sorted({fault.kind for fault in faults})
     heights = [0.3 + _ROW_IN * len(rows) for rows in (rules, kinds) if rows]
     # A single panel needs room for the axis and the legend.

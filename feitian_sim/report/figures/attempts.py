@@ -28,7 +28,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     if not found:
         return Omitted("there was no attack: there is no zhongkui.attempt")
     kinds = sorted(found)
-    every_reason = sorted({reason for one in found.values() for reason in one})
+    every_reason = sorted({reason for by_reason in found.values() for reason in by_reason})
     sheet = Sheet([0.35 + 0.19 * len(kinds)], width_in)
     with paper_style():
         panel = sheet.panel("attempts", Scale(1.0, ""), Scale(1.0, ""), "")
@@ -57,8 +57,8 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
         panel.axes.set_yticks(places, kinds)
         panel.axes.invert_yaxis()
         panel.axes.set_xlabel("attempts refused, by reason")
-    total = int(sum(sum(one.values()) for one in found.values()))
-    through = sum(one.get(_THROUGH, 0) for one in found.values())
+    total = int(sum(sum(by_reason.values()) for by_reason in found.values()))
+    through = sum(by_reason.get(_THROUGH, 0) for by_reason in found.values())
     return sheet.finish(
         "attempts",
         "What was tried, and why it was refused",

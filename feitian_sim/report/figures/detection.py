@@ -61,7 +61,9 @@ def draw_detection(variants: Mapping[str, tuple[Found, Look]]) -> Drawing | Omit
     sheet = Sheet([0.5 + (0.11 + 0.05 * len(variants)) * len(rows)], PAGE_IN, len(_PANELS))
     with paper_style():
         for metric, name, scale in _PANELS:
-            largest = max((one.value for found, _ in variants.values() for one in _of(found, metric)), default=1.0)
+            largest = max(
+                (measured.value for found, _ in variants.values() for measured in _of(found, metric)), default=1.0
+            )
             panel = sheet.panel(name, scale or scale_of("s", largest), Scale(1.0, ""), "")
             _marks(panel, metric, rows, variants)
             _axes(panel, name, rows)
@@ -78,36 +80,38 @@ _METRICS = tuple(metric for metric, _, _ in _PANELS)
 
 
 def _of(found: Found, metric: str) -> list[Measured]:
-    return [one for name, one in found.items() if without_kind(name) == metric]
+    return [measured for name, measured in found.items() if without_kind(name) == metric]
 
 
 def _marks(panel: Panel, metric: str, rows: list[str], variants: Mapping[str, tuple[Found, Look]]) -> None:
     factor = panel.x_scale.factor
     for number, (label, (found, look)) in enumerate(variants.items()):
         shift = (number - (len(variants) - 1) / 2) * 0.6 / len(variants)
-        for name, one in found.items():
+        for name, measured in found.items():
             if without_kind(name) != metric:
                 continue
             row = rows.index(kind_of(name) or _ALL)
             # How far a lower bound may still rise is not known.
-            high, above = (math.nan, 0.0) if one.is_bound else (one.high, max(0.0, one.high - one.value))
+            high, above = (
+                (math.nan, 0.0) if measured.is_bound else (measured.high, max(0.0, measured.high - measured.value))
+            )
             panel.axes.errorbar(
-                one.value / factor,
+                measured.value / factor,
                 row + shift,
-                xerr=[[max(0.0, one.value - one.low) / factor], [above / factor]],
+                xerr=[[max(0.0, measured.value - measured.low) / factor], [above / factor]],
                 color=look.colour,
                 marker=look.marker,
                 markersize=3.5,
                 linewidth=0.8,
-                markerfacecolor="white" if one.is_bound else look.colour,
+                markerfacecolor="white" if measured.is_bound else look.colour,
                 clip_on=False,
                 zorder=3,
             )
             if label:
                 panel.sheet.mark_series(label, look)
-            if one.is_bound:
+            if measured.is_bound:
                 panel.sheet.mark_hollow()
-            values = (np.array([value]) for value in (one.value, float(row), one.low, high))
+            values = (np.array([value]) for value in (measured.value, float(row), measured.low, high))
             panel.sheet.note(panel, f"{label} {rows[row]}".strip(), Series(*values))
 
 

@@ -54,7 +54,7 @@ def _points(sheet: Sheet, names: list[str], shares: list[Floats], both: bool, ki
     for label, share, look in zip(("before", "after"), shares, looks, strict=True):
         if label == "before" or both:
             for number, kind in enumerate(dict.fromkeys(kinds)):
-                chosen = np.array([one == kind for one in kinds])
+                chosen = np.array([machine_kind == kind for machine_kind in kinds])
                 colour = _OF_KINDS[number % len(_OF_KINDS)] if kind else look.colour
                 words = f"{label}, {kind}" if kind else label
                 panel.line(

@@ -68,7 +68,7 @@ def _sampled(
     for name, (part, whole, look) in lines.items():
         values = [run.column(_SAMPLED, part) / (run.column(_SAMPLED, whole) if whole else 1) for run in runs]
         sampled_s = [run.column(_SAMPLED, "time_s") for run in runs]
-        series = over_runs(shown_s, [held(*one, shown_s) for one in zip(sampled_s, values, strict=True)])
+        series = over_runs(shown_s, [held(*samples, shown_s) for samples in zip(sampled_s, values, strict=True)])
         if series.largest or not whole:
             panel.line(name, series, look, steps=True)
             largest = max(largest, series.largest)

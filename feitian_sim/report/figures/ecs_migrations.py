@@ -24,7 +24,7 @@ _PAUSED, _WHOLE = Look(VERMILLION, SOLID), Look(BLUE, DASHED)
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
     """The rounds of a few migrations of run 0, and the distributions of downtimes and durations in all runs."""
     moved = [rows(run.columns(_MIGRATED), error="") for run in evidence.runs]
-    moved = [one for one in moved if len(one.get("time_s", ()))]
+    moved = [migrations for migrations in moved if len(migrations.get("time_s", ()))]
     if not moved:
         return Omitted("no instance was moved while it ran: there is no ecs.migrated without an error")
     sheet = Sheet([1.9, 1.7], width_in)
@@ -32,8 +32,8 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
         _rounds(sheet, evidence.runs[0], moved[0])
         _durations(
             sheet,
-            np.concatenate([one["downtime_s"] for one in moved]),
-            np.concatenate([one["time_s"] - one["start_s"] for one in moved]),
+            np.concatenate([migrations["downtime_s"] for migrations in moved]),
+            np.concatenate([migrations["time_s"] - migrations["start_s"] for migrations in moved]),
         )
     return sheet.finish("migrations", "Live migrations", _CAPTION + runs_words(evidence))
 
@@ -45,8 +45,8 @@ def _rounds(sheet: Sheet, run: Tables, moved: dict[str, Column]) -> None:
     ranks = np.unique(np.linspace(0, len(took_s) - 1, min(_SHOWN, len(took_s))).round().astype(int))
     shown: dict[str, Series] = {}
     for place in np.argsort(took_s, kind="stable")[ranks].tolist():
-        one = {name: column[place] for name, column in moved.items()}
-        shown.setdefault(_label(int(one["rounds"]), float(one["downtime_s"])), _left(run, one))
+        migration = {name: column[place] for name, column in moved.items()}
+        shown.setdefault(_label(int(migration["rounds"]), float(migration["downtime_s"])), _left(run, migration))
     curves = list(shown.values())
     scale = run_time(float(took_s.max()))
     panel = sheet.panel("left to copy", scale, amount(max(curve.largest for curve in curves)), "left to copy")

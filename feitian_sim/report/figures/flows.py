@@ -24,7 +24,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     if not len(times_s):
         return Omitted("no flow of a trace was completed: there is no hardware.flow")
     still = [run.durations(None, "hardware.flow") for run in evidence.runs]
-    unfinished = sum(len(one) for one in still if one is not None)
+    unfinished = sum(len(durations) for durations in still if durations is not None)
     scale = latency(float(np.median(times_s)))
     sheet = Sheet([2.3], width_in)
     with paper_style():

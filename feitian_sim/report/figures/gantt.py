@@ -64,22 +64,24 @@ def lanes(machines: list[str], began_s: Floats, ended_s: Floats) -> tuple[Floats
 
     Attempts that run on a machine at the same time get different rows, as few as possible.
     """
-    order = sorted(range(len(machines)), key=lambda one: (natural(machines[one]), began_s[one], ended_s[one], one))
+    order = sorted(
+        range(len(machines)), key=lambda index: (natural(machines[index]), began_s[index], ended_s[index], index)
+    )
     rows = np.zeros(len(machines))
     starts: list[tuple[str, int, int]] = []
     first = 0
     free_s: list[float] = []
-    for one in order:
-        if not starts or machines[one] != starts[-1][0]:
+    for index in order:
+        if not starts or machines[index] != starts[-1][0]:
             first += len(free_s)
             free_s = []
-            starts.append((machines[one], first, 0))
-        lane = next((number for number, until_s in enumerate(free_s) if until_s <= began_s[one]), len(free_s))
+            starts.append((machines[index], first, 0))
+        lane = next((number for number, until_s in enumerate(free_s) if until_s <= began_s[index]), len(free_s))
         if lane == len(free_s):
             free_s.append(0.0)
-            starts[-1] = (machines[one], first, len(free_s))
-        free_s[lane] = float(ended_s[one])
-        rows[one] = first + lane
+            starts[-1] = (machines[index], first, len(free_s))
+        free_s[lane] = float(ended_s[index])
+        rows[index] = first + lane
     return rows, starts
 
 
@@ -88,7 +90,7 @@ def _bars(sheet: Sheet, panel: Panel, attempts: dict[str, Column], rows: Floats,
     tasks = [str(task) for task in attempts["task"].tolist()]
     # In order of their start.
     began_s = attempts["began_s"]
-    names = list(dict.fromkeys(tasks[one] for one in np.argsort(began_s, kind="stable").tolist()))
+    names = list(dict.fromkeys(tasks[attempt] for attempt in np.argsort(began_s, kind="stable").tolist()))
     width = max(0.5, min(4.0, 0.55 * 72 * sheet.heights_in[0] / max(1, count)))
     for number, name in enumerate(names):
         own = number < len(_COLOURS)
@@ -134,13 +136,13 @@ def _marks(panel: Panel, attempts: dict[str, Column], rows: Floats) -> None:
 def _tries(attempts: dict[str, Column]) -> Floats:
     """For each attempt, the number of earlier attempts of the same instance, without backups."""
     tasks, instances = attempts["task"].tolist(), attempts["instance"].tolist()
-    keys = [f"{task}\x1f{one}" for task, one in zip(tasks, instances, strict=True)]
+    keys = [f"{task}\x1f{instance}" for task, instance in zip(tasks, instances, strict=True)]
     backup = attempts["backup"].astype(bool)
     order = np.argsort(attempts["began_s"], kind="stable")
     tries, seen = np.zeros(len(keys)), dict[str, int]()
-    for one in order.tolist():
-        tries[one] = seen.get(keys[one], 0)
-        seen[keys[one]] = seen.get(keys[one], 0) + (not backup[one])
+    for index in order.tolist():
+        tries[index] = seen.get(keys[index], 0)
+        seen[keys[index]] = seen.get(keys[index], 0) + (not backup[index])
     return tries
 
 

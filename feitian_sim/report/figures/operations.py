@@ -43,7 +43,7 @@ def longest_open_s(runs: tuple[Tables, ...], ends_as: str, *what: str) -> float:
     ``ends_as``: the kind of fact that reports the end of such an operation; ``what``: only these operations.
     """
     still = [run.durations(None, ends_as, *what) for run in runs]
-    return max((float(one.longest()) for one in still if one is not None), default=0.0)
+    return max((float(durations.longest()) for durations in still if durations is not None), default=0.0)
 
 
 def window_edges(evidence: Evidence) -> Floats:

@@ -52,7 +52,7 @@ def _lag_panel(sheet: Sheet, evidence: Evidence) -> None:
     sampled_s = np.unique(np.concatenate([run.column(_LAG, "time_s") for run in evidence.runs]))
     edges = np.append(sampled_s, evidence.duration_s)
     found = [rows(run.columns(_LAG), is_replica=True) for run in evidence.runs]
-    largest = [window_largest(one["time_s"], one["lag_s"], edges) for one in found if one]
+    largest = [window_largest(samples["time_s"], samples["lag_s"], edges) for samples in found if samples]
     series = over_runs(sampled_s, largest)
     panel = sheet.panel("lag", time_scale(evidence), latency(series.largest), "lag")
     panel.line("of the replica furthest behind", series, CYCLE[0])

@@ -123,7 +123,7 @@ def _versions_panel(sheet: Sheet, evidence: Evidence, modules: Mapping[str, _Run
         times_s = np.unique(np.concatenate([times_s for times_s, _ in running.values()] + [[evidence.duration_s]]))
         count = {version: held(*changes, times_s) for version, changes in running.items()}
         whole, level = sum(count.values()), np.full(len(times_s), float(len(modules) - place))
-        for version in reversed([one for one in versions if one in running]):
+        for version in reversed([listed for listed in versions if listed in running]):
             top = level + _FILLED * count[version] / whole
             look: dict[str, Any] = {"color": colours[version], "linewidth": 0, "zorder": 3}
             panel.axes.fill_between(times_s / panel.x_scale.factor, level, top, step="post", **look)

@@ -50,7 +50,7 @@ def rates_panel(sheet: Sheet, evidence: Evidence, fact: str, most: int = _MOST) 
     panel = sheet.panel("rate", time_scale(evidence), Scale(1.0, "1/s"), "operations")
 
     def rate(ended: list[Floats]) -> Series:
-        return step_series(windows, [counts(one, windows) / np.diff(windows) for one in ended])
+        return step_series(windows, [counts(ended_s, windows) / np.diff(windows) for ended_s in ended])
 
     highest = 0.0
     for op, look in zip(kinds_by_frequency(evidence, fact)[:most], CYCLE, strict=False):
@@ -58,7 +58,7 @@ def rates_panel(sheet: Sheet, evidence: Evidence, fact: str, most: int = _MOST) 
         highest = max(highest, float(np.max(series.y[series.x >= evidence.warmup_s], initial=0.0)))
         panel.line(op, series, look, steps=True)
     failed = [_failed_s(run, fact) for run in evidence.runs]
-    if any(len(one) for one in failed):
+    if any(len(failed_s) for failed_s in failed):
         panel.line("with an error", rate(failed), _FAILED, steps=True)
     # During the warm-up a load may write what it needs as fast as it can.
     panel.axes.set_ylim(0, 1.1 * highest or None)

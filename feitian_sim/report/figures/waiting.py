@@ -22,7 +22,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     if len(waited_s) <= _FEWEST:
         return Omitted("no request was served by a core alone: there is no hardware.request")
     still = [run.durations(None, "hardware.request", "wait") for run in evidence.runs]
-    open_s = [np.concatenate([one.open, one.recurring]) for one in still if one is not None]
+    open_s = [np.concatenate([durations.open, durations.recurring]) for durations in still if durations is not None]
     waited_s = np.concatenate([waited_s, *open_s])
     scale = latency(float(waited_s.mean()) or float(served_s.mean()))
     sheet = Sheet([2.3], width_in)

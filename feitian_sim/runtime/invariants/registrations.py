@@ -142,7 +142,7 @@ class NamesLeadToServers(Promises):
             servers = name.servers.split()
             if not servers and core.among(name.candidates):
                 yield Open(service, f"no server of {service} is elected, of {name.candidates}", name.session_ns)
-            wanted = [one for one in servers if _machine_of(one) in core.machines]
+            wanted = [server for server in servers if _machine_of(server) in core.machines]
             for knower, addresses in self._known[service]:
                 self.evaluated += 1
                 listed = addresses.split()
@@ -193,5 +193,5 @@ class NodesComeBack(Promises):
 
     def _is_needed(self, machine: str) -> bool:
         """Whether a group would lose its majority in the core without this machine."""
-        groups = [(self.core.running(one.role), one) for one in self.core.roles.values() if one.is_elected]
-        return any(machine in up and 2 * (len(up) - 1) <= len(one.installed.split()) for up, one in groups)
+        groups = [(self.core.running(status.role), status) for status in self.core.roles.values() if status.is_elected]
+        return any(machine in up and 2 * (len(up) - 1) <= len(status.installed.split()) for up, status in groups)

@@ -165,7 +165,9 @@ class LeasesAreRenewed(Invariant):
     @on("run.inspected")
     def _inspected(self, now_ns: int, fact: status_facts.Inspected) -> None:
         core = self._core
-        if not core.is_healthy or any(one.leader and one.leader not in core.machines for one in core.roles.values()):
+        if not core.is_healthy or any(
+            status.leader and status.leader not in core.machines for status in core.roles.values()
+        ):
             self._calm_ns = now_ns
         self.evaluated += now_ns >= self._calm_ns + core.bound_ns
 

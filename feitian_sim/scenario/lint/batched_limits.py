@@ -97,7 +97,11 @@ def left_out(scenario: Scenario) -> tuple[str, ...]:
     kinds = [fault.kind for fault in scenario.faults if fault.kind not in _SIMULATED]
     targets = [getattr(fault, "target", None) for fault in scenario.faults]
     named = [getattr(target, key, None) for target in targets for key in ("role", "leader")]
-    others = [one.name for one in scenario.subsystems if one.name in scenario.configured() and not one.automatic]
+    others = [
+        subsystem.name
+        for subsystem in scenario.subsystems
+        if subsystem.name in scenario.configured() and not subsystem.automatic
+    ]
     parts: dict[str, list[Any]] = {
         "the loads": ["no client reads or writes"] if scenario.load else [],
         "the other subsystems": [name for name in others if name not in ("pangu", "nuwa")],

@@ -36,7 +36,9 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
             yield draft.problem(("check", "sometimes", name), _unknown("load", name, names))
     draws = check.invariants is None and check.liveness is None and check.profile != "none"
     if draws and check.faults_until + check.converge >= scenario.duration:
-        until_s, converge_s, duration_s = (one / 1e9 for one in (check.faults_until, check.converge, scenario.duration))
+        until_s, converge_s, duration_s = (
+            time_ns / 1e9 for time_ns in (check.faults_until, check.converge, scenario.duration)
+        )
         yield draft.problem(
             ("check", "converge"),
             f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to judge: "
@@ -49,7 +51,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
                 yield draft.problem(("check", "liveness", "core"), _unknown("machine", name, tuple(machines)))
         safety = ids_and_names(safety_invariants(scenario.subsystems))
         named = ids if check.invariants is None else check.invariants
-        if check.liveness.after >= scenario.duration and any(one not in safety for one in named):
+        if check.liveness.after >= scenario.duration and any(id_ not in safety for id_ in named):
             text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"
             yield draft.problem(("check", "liveness", "after"), text)
     # The smallest group tolerates the fewest failures, so a budget that suits it suits all.

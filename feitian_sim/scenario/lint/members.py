@@ -31,7 +31,7 @@ def members_can_change(draft: Draft) -> Iterator[Problem]:
         yield draft.problem(
             ("nuwa", "replace_lost_every"), "no machine is left for a new server: add machines with disks"
         )
-    for position, order in sorted(enumerate(nuwa.orders), key=lambda one: one[1].at):
+    for position, order in sorted(enumerate(nuwa.orders), key=lambda entry: entry[1].at):
         path, free = ("nuwa", "orders", position), tuple(name for name in able if name not in used)
         if order.at >= scenario.duration:
             text = f"at {format_duration(order.at)} the simulation is over: it lasts {format_duration(scenario.duration)}"

@@ -37,7 +37,7 @@ def releases_are_possible(draft: Draft) -> Iterator[Problem]:
         return
     modules = dict.fromkeys(role.module for role in dayu_roles(draft.scenario))
     configs = draft.scenario.configured()
-    known = {one.name: one.parameters for one in draft.scenario.subsystems}
+    known = {subsystem.name: subsystem.parameters for subsystem in draft.scenario.subsystems}
     for place, release in enumerate(config.releases):
         path: KeyPath = ("dayu", "releases", place)
         if release.module not in modules:
@@ -54,8 +54,8 @@ def releases_are_possible(draft: Draft) -> Iterator[Problem]:
                 with_parameters(configs[release.module], release.release)
             except ValidationError as error:
                 changed = (*path, "parameters")
-                for one in problems_of(draft.source.part(changed), type(configs[release.module]), error.errors()):
-                    yield Problem(one.position, one.message, f"{dotted(changed)}.{one.key}")
+                for problem in problems_of(draft.source.part(changed), type(configs[release.module]), error.errors()):
+                    yield Problem(problem.position, problem.message, f"{dotted(changed)}.{problem.key}")
 
 
 def care_names_roles(draft: Draft) -> Iterator[Problem]:
@@ -160,7 +160,7 @@ def _plans(draft: Draft) -> RolloutPlans | None:
 
 
 def _is_sound(draft: Draft) -> bool:
-    return draft.sound(("cluster",), ("kuafu",), *((one.name,) for one in draft.scenario.subsystems))
+    return draft.sound(("cluster",), ("kuafu",), *((subsystem.name,) for subsystem in draft.scenario.subsystems))
 
 
 def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
@@ -173,7 +173,7 @@ def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
         path = ("dayu", *refused.key)
     elif where == "releases":
         versions = getattr(config.orders[order], "versions", {})
-        found = [(one.module, one.version) for one in config.releases]
+        found = [(release.module, release.version) for release in config.releases]
         wanted = rest[0], versions.get(rest[0], "")
         path = ("dayu", "releases", found.index(wanted)) if wanted in found else ordered
     return path if path in draft.source.values else ordered

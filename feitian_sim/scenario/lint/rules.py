@@ -361,7 +361,11 @@ def _kind_problem(draft: Draft, metric: str) -> str:
     if not kind or kinds is None:
         return ""
     if kinds.what == "machine":
-        section, key, names = "cluster", "cluster.machines", [one.name for one in scenario.cluster.kinds if one.name]
+        section, key, names = (
+            "cluster",
+            "cluster.machines",
+            [machine_kind.name for machine_kind in scenario.cluster.kinds if machine_kind.name],
+        )
     elif kinds.what == "module":
         section, key, names = "dayu", "the scenario", [*scenario.configured(), "kuafu"]
     else:

@@ -33,7 +33,7 @@ def _workers(draft: Draft, job: Any) -> list[Vector]:
     fuxi = _fuxi(draft)
     assert fuxi is not None, "jobs are looked at where there is Fuxi"
     known = fuxi.resources.dimensions.names
-    return [fuxi.resources.dimensions.vector(one) for one in amounts if all(name in known for name in one)]
+    return [fuxi.resources.dimensions.vector(demand) for demand in amounts if all(name in known for name in demand)]
 
 
 def _is_sound(draft: Draft) -> bool:
@@ -95,14 +95,14 @@ def groups_admit(draft: Draft) -> Iterator[Problem]:
     if fuxi is None or not _is_sound(draft):
         return
     groups = {group.name: group for group in fuxi.schedule.groups or (QuotaGroupConfig(name=DEFAULT),)}
-    for where, one, _ in _applications(draft):
-        name = _group_of(one, groups)
+    for where, application, _ in _applications(draft):
+        name = _group_of(application, groups)
         if not name:
-            message = f"no quota group admits user {one.user!r}: see fuxi.schedule.groups"
+            message = f"no quota group admits user {application.user!r}: see fuxi.schedule.groups"
         elif name not in groups:
             message = f"there is no quota group {name!r} (fuxi.schedule.groups: {shortened(list(groups))})"
-        elif not _admits(groups[name], one.user):
-            message = f"user {one.user!r} is not among the users of quota group {name!r}"
+        elif not _admits(groups[name], application.user):
+            message = f"user {application.user!r} is not among the users of quota group {name!r}"
         else:
             continue
         yield draft.problem(where, f"would be refused: {message}")
@@ -115,17 +115,17 @@ def groups_have_room(draft: Draft) -> Iterator[Problem]:
         return
     groups = {group.name: group for group in fuxi.schedule.groups}
     total = _together(offers(fuxi, cluster))
-    for where, one, workers in _applications(draft):
-        name = _group_of(one, groups)
+    for where, application, workers in _applications(draft):
+        name = _group_of(application, groups)
         most = tuple(int(amount * groups[name].maximum) for amount in total)
         if not all(fits(vector, most) for vector in (fuxi.master_unit, *workers)):
             share = f"{groups[name].maximum:.3g} of the cluster"
             yield draft.problem(where, f"waits for ever: quota group {name!r} may have {share}, less than it needs")
 
 
-def _group_of(one: Any, groups: Mapping[str, QuotaGroupConfig]) -> str:
+def _group_of(application: Any, groups: Mapping[str, QuotaGroupConfig]) -> str:
     """The quota group of an application: its own, or the first that admits its user; empty if none does."""
-    return one.group or next((name for name, group in groups.items() if _admits(group, one.user)), "")
+    return application.group or next((name for name, group in groups.items() if _admits(group, application.user)), "")
 
 
 def _together(offered: Sequence[tuple[Vector, int]]) -> list[int]:

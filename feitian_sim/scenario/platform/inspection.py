@@ -54,8 +54,8 @@ class Inspections:
             for daemon in machine.daemons:
                 roles.setdefault(daemon.role, []).append(daemon)
         for role, daemons in roles.items():
-            running = [one for one in daemons if one.alive]
-            installed = _machines(one for one in daemons if one.release is not None)
+            running = [process for process in daemons if process.alive]
+            installed = _machines(process for process in daemons if process.release is not None)
             machines = _machines(daemons), installed, _machines(running), _machines(_serving(running))
             leader = context.leaders.get(role)
             leads = (leader() or "") if leader is not None else ""
@@ -65,7 +65,7 @@ class Inspections:
         emit = self._context.sim.emit
         for service, named in nuwa.named.items():
             lists = named.candidates(), named.addresses(), nuwa.listed(service)
-            candidates, servers, listed = (" ".join(one) for one in lists)
+            candidates, servers, listed = (" ".join(entries) for entries in lists)
             emit(NameStatus(service, candidates, servers, listed, named.session_ns, " ".join(named.absent())))
         for agent in nuwa.agents:
             client = agent.client
@@ -77,8 +77,8 @@ class Inspections:
 
 
 def _serving(daemons: Sequence[Daemon]) -> list[Daemon]:
-    return [one for one in daemons if one.serves()]
+    return [daemon for daemon in daemons if daemon.serves()]
 
 
 def _machines(daemons: Iterable[Daemon]) -> str:
-    return " ".join([one.machine.name for one in daemons])
+    return " ".join([daemon.machine.name for daemon in daemons])

@@ -154,7 +154,7 @@ class Platform:
         if subscribe is not None:
             subscribe(self.sim.facts)
         configs = scenario.configured()
-        measured = any(one.reads_accounts for one in scenario.subsystems if one.name in configs)
+        measured = any(subsystem.reads_accounts for subsystem in scenario.subsystems if subsystem.name in configs)
         self.datacenter = DataCenter(self.sim, scenario.cluster, measured=measured)
         self._utilization = Utilization(self.datacenter)
         self.sim.final_probes.append(self._utilization.emit)
@@ -411,8 +411,8 @@ def checker_of(scenario: Scenario, facts: FactBus) -> Checker | None:
     if scenario.check is None:
         return None
     configs = scenario.configured()
-    there = [one for one in scenario.subsystems if one.name in configs]
-    features = [feature for one in there for feature in one.features(configs[one.name], configs)]
+    there = [subsystem for subsystem in scenario.subsystems if subsystem.name in configs]
+    features = [feature for subsystem in there for feature in subsystem.features(configs[subsystem.name], configs)]
     features += [feature for load in scenario.load for feature in getattr(load, "features", ())]
     # The names of subsystems, features and kinds of load decide which invariants apply.
     parts = ("kuafu", *configs, *features, *scenario.load_kinds)

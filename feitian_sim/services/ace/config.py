@@ -144,7 +144,7 @@ class ScaleConfig(StrictModel):
 
     @model_validator(mode="after")
     def _one_target(self) -> ScaleConfig:
-        if sum(one is not None for one in (self.cpu, self.requests, self.in_flight)) != 1:
+        if sum(target is not None for target in (self.cpu, self.requests, self.in_flight)) != 1:
             raise ValueError("exactly one of cpu, requests and in_flight is needed: what each instance is to carry")
         if self.min > self.max:
             raise ValueError("min must not be above max")
@@ -248,8 +248,8 @@ class ApplicationConfig(StrictModel):
 
     @model_validator(mode="after")
     def _consistent(self) -> ApplicationConfig:
-        versions = [one.version for one in self.versions]
-        twice = next((one for one in versions if versions.count(one) > 1), None)
+        versions = [entry.version for entry in self.versions]
+        twice = next((version for version in versions if versions.count(version) > 1), None)
         if twice is not None:
             raise ValueError(f"version {twice} is there twice")
         if self.scale is not None and not self.scale.min <= self.instances <= self.scale.max:
@@ -258,7 +258,7 @@ class ApplicationConfig(StrictModel):
 
     def version(self, version: str) -> VersionConfig:
         """One of its versions."""
-        return next(one for one in self.versions if one.version == version)
+        return next(entry for entry in self.versions if entry.version == version)
 
     def pages_of(self, version: str) -> dict[str, PageConfig]:
         """The pages of one of its versions."""
@@ -267,7 +267,7 @@ class ApplicationConfig(StrictModel):
     @property
     def writing(self) -> dict[str, None]:
         """The pages that write something, in any of its versions."""
-        pages = [page for one in self.versions for page in self.pages_of(one.version).items()]
+        pages = [page for entry in self.versions for page in self.pages_of(entry.version).items()]
         return dict.fromkeys(name for name, page in pages if page.writes)
 
 
@@ -301,7 +301,7 @@ class AceConfig(StrictModel):
     @field_validator("applications")
     @classmethod
     def _names_differ(cls, applications: tuple[ApplicationConfig, ...]) -> tuple[ApplicationConfig, ...]:
-        names = [one.name for one in applications]
+        names = [application.name for application in applications]
         twice = next((name for name in names if names.count(name) > 1), None)
         if twice is not None:
             raise ValueError(f"two applications are called {twice}")

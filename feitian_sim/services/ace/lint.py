@@ -36,7 +36,7 @@ def applications_are_possible(draft: LintContext) -> Iterator[Problem]:
 
 
 def _releases(draft: LintContext, path: KeyPath, application: ApplicationConfig) -> Iterator[Problem]:
-    versions = [one.version for one in application.versions]
+    versions = [version.version for version in application.versions]
     for place, order in enumerate(application.releases):
         if order.version not in versions:
             message = f"{application.name} has no version {order.version}: add it to versions ({', '.join(versions)})"
@@ -102,7 +102,7 @@ def loads_have_applications(draft: LintContext) -> Iterator[Problem]:
     ace = draft.config(AceConfig)
     if ace is None or not draft.sound(("ace",)):
         return
-    applications = {one.name: one for one in ace.applications}
+    applications = {candidate.name: candidate for candidate in ace.applications}
     for path, load in draft.items("load"):
         if not isinstance(load, WebLoad):
             continue

@@ -96,6 +96,9 @@ class PageConfig(StrictModel):
         """Whether the page has side effects, so that it must not be executed twice for one request."""
         return self.sends or any(
             isinstance(step, WriteRowStep)
-            or (isinstance(step, TransactionStep) and any(not one.startswith("select") for one in step.statements))
+            or (
+                isinstance(step, TransactionStep)
+                and any(not statement.startswith("select") for statement in step.statements)
+            )
             for step in self.steps
         )

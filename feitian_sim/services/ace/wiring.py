@@ -57,7 +57,7 @@ class AceCell:
         self._sim = sim = context.sim
         self._nuwa = nuwa = context.cell(NuwaCell)
         self.config = config
-        self._applications = {one.name: one for one in config.applications}
+        self._applications = {application.name: application for application in config.applications}
         self._election = context.election(CONTROL, "/ace/control/", config.session)
         nuwa.make(RECORDS)
         for application in config.applications:
@@ -75,15 +75,19 @@ class AceCell:
             when_ready=ground.when_ready,
         )
         self.controls = context.servers(
-            CONTROL_ROLE, lambda machine, _: ControlServer(sim, machine, parts), leads=lambda one: one.term is not None
+            CONTROL_ROLE,
+            lambda machine, _: ControlServer(sim, machine, parts),
+            leads=lambda server: server.term is not None,
         )
-        cores = {one.name: ground.cores[one.flavour] for one in config.applications}
+        cores = {application.name: ground.cores[application.flavour] for application in config.applications}
         self._names = NamedServers(nuwa, ROUTERS, config.session)
         self.routers = context.servers(ROUTER_ROLE, lambda machine, _: self._router(machine, cores))
         sim.probes.append(self._sample)
         # Applications that are serving, and callbacks waiting for the rest. An application without instances scales up on
         # its first request.
-        self._serving = dict.fromkeys([one.name for one in config.applications if not one.instances])
+        self._serving = dict.fromkeys(
+            [application.name for application in config.applications if not application.instances]
+        )
         self._waiting: dict[str, list[Callable[[], object]]] = {}
         #: Whether the objects that pages fetch have been written.
         self.has_content = True
@@ -107,7 +111,7 @@ class AceCell:
         return router
 
     def _sample(self) -> None:
-        leader = next((one.term for one in self.controls if one.term is not None), None)
+        leader = next((server.term for server in self.controls if server.term is not None), None)
         for keeper in leader.keepers.values() if leader is not None else ():
             keeper.sample()
 
@@ -117,7 +121,7 @@ class AceCell:
         """Schedule the developer's request for each release."""
         machine = self._context.datacenter.machines[0]
         owner, credential = self._sim.owner("ace.developer"), self._context.identities.user(_USER)
-        if any(one.releases for one in self.config.applications):
+        if any(application.releases for application in self.config.applications):
             endpoint = self._context.kuafu.endpoint(owner, machine, _DEVELOPER_PORT, credential)
             finder = LeaderFinder(endpoint, self._election.directory_on(machine))
             for application in self.config.applications:

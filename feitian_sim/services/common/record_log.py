@@ -82,7 +82,7 @@ class RecordLog:
             return
         for value in (self._log.state, *values):
             self._apply(self._unpacked(value))
-        self._on_durable([one for table in self._tables.values() for one in table.values()])
+        self._on_durable([stored_record for table in self._tables.values() for stored_record in table.values()])
         self._since_checkpoint = len(values)
 
     def all(self, kind: type[R]) -> dict[str, R]:
@@ -120,12 +120,12 @@ class RecordLog:
     def _packed(self, changes: Sequence[Change]) -> bytes:
         """Changes as bytes."""
         rows: list[tuple[int, Any]] = []
-        for one in changes:
-            if isinstance(one, tuple):
-                rows.append((self._kinds.index(one[0]), one[1]))
+        for change in changes:
+            if isinstance(change, tuple):
+                rows.append((self._kinds.index(change[0]), change[1]))
             else:
-                kind = type(one)
-                rows.append((self._kinds.index(kind), [getattr(one, name) for name in self._fields[kind]]))
+                kind = type(change)
+                rows.append((self._kinds.index(kind), [getattr(change, name) for name in self._fields[kind]]))
         made: bytes = _pack(rows)
         return made
 
@@ -154,7 +154,9 @@ class RecordLog:
         state: list[bytes] = []
 
         def rolled() -> None:
-            state.append(self._packed([one for table in self._tables.values() for one in table.values()]))
+            state.append(
+                self._packed([stored_record for table in self._tables.values() for stored_record in table.values()])
+            )
 
         try:
             yield from self._log.roll(rolled)

@@ -179,7 +179,7 @@ class EcsConfig(StrictModel):
         "Source: as for Pangu's masters.",
     )
     flavours: Mapping[str, FlavourConfig] = Field(
-        default_factory=lambda: {name: FlavourConfig.model_validate(one) for name, one in _FLAVOURS.items()},
+        default_factory=lambda: {name: FlavourConfig.model_validate(flavour) for name, flavour in _FLAVOURS.items()},
         description="Flavours by name; default: seven sizes of general (g), compute (c), memory (r) and small (t) ones. "
         "Source: the families of the real service.",
     )

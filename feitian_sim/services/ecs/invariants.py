@@ -185,7 +185,7 @@ class HostsHoldWhatFits(Invariant):
     def _judge_host(self, now_ns: int, host: str) -> None:
         self.evaluated += 1
         there, offer = [boot for boot in self._boots.running if boot.host == host], self._offers[host]
-        cores, memory_bytes = sum([one.cores for one in there]), sum([one.memory_bytes for one in there])
+        cores, memory_bytes = sum([boot.cores for boot in there]), sum([boot.memory_bytes for boot in there])
         if cores > offer.cores or memory_bytes > offer.memory_bytes:
             has = f"{cores} virtual processors and {memory_bytes} bytes"
             self.broken(now_ns, f"instances on {host} have {has}; it offers {offer.cores} and {offer.memory_bytes}")
@@ -281,9 +281,9 @@ class SnapshotsAreOfOneInstant(Invariant):
     @on("ecs.disk_flushed")
     def _flushed(self, now_ns: int, fact: facts.DiskFlushed) -> None:
         for versions in self._versions.get(fact.path, {}).values():
-            for one in versions:
-                if one.holder == fact.holder and one.acknowledged_ns <= fact.began_ns:
-                    one.flushed_ns = min(one.flushed_ns, now_ns)
+            for version in versions:
+                if version.holder == fact.holder and version.acknowledged_ns <= fact.began_ns:
+                    version.flushed_ns = min(version.flushed_ns, now_ns)
 
     @on("ecs.snapshot_taken")
     def _taken(self, now_ns: int, fact: facts.SnapshotTaken) -> None:
@@ -307,12 +307,12 @@ class SnapshotsAreOfOneInstant(Invariant):
     def _judge(self, now_ns: int, disk: str, copy: _Copy, place: int, value: str) -> None:
         self.evaluated += 1
         versions = self._versions.get(copy.source, {}).get(place, [_Version("(zeros)")])
-        found = [number for number, one in enumerate(versions) if one.value == value]
+        found = [number for number, version in enumerate(versions) if version.value == value]
         if not found:
             self.broken(now_ns, f"{disk} has {value} in block {place}, which {copy.source} never had")
             return
         copy.after_ns = max(copy.after_ns, versions[found[0]].sent_ns)
-        copy.before_ns = min([copy.before_ns, *(self._certain_ns(one) for one in versions[found[0] + 1 :])])
+        copy.before_ns = min([copy.before_ns, *(self._certain_ns(version) for version in versions[found[0] + 1 :])])
         if copy.after_ns > copy.before_ns:
             text = f"{disk} has {value} in block {place}, which {copy.source} had until {copy.before_ns} ns at most"
             self.broken(now_ns, f"{text}; other blocks, or the request, are of {copy.after_ns} ns or later")

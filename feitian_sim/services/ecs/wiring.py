@@ -75,7 +75,9 @@ class EcsCell:
             on_hosts_change=lambda: self.active_master.sample(sim),
         )
         self.masters = context.servers(
-            MASTER_ROLE, lambda machine, _: EcsMaster(sim, machine, master_parts), leads=lambda one: one.term is not None
+            MASTER_ROLE,
+            lambda machine, _: EcsMaster(sim, machine, master_parts),
+            leads=lambda master: master.term is not None,
         )
         self.active_master = ActiveMaster(datacenter, self.masters)
         host_parts = HostParts(

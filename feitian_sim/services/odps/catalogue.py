@@ -31,7 +31,7 @@ class ProjectCatalogue:
         if found is None:
             return None
         columns, keys = (
-            tuple(Column(*one) for one in several) for several in (found.table.columns, found.table.partitioned_by)
+            tuple(Column(*pair) for pair in several) for several in (found.table.columns, found.table.partitioned_by)
         )
         return TableSchema(found.table.name, columns, keys, found.table.lifecycle_days or None)
 
@@ -57,4 +57,4 @@ class ProjectCatalogue:
         if found is None or not found.table.partitioned_by:
             return ()
         names = [column for column, _ in found.table.partitioned_by]
-        return tuple(tuple(zip(names, one.values, strict=True)) for one in found.partitions)
+        return tuple(tuple(zip(names, partition.values, strict=True)) for partition in found.partitions)

@@ -58,7 +58,7 @@ class QueryCommitter:
                 yield host.sim.timeout(_RETRY_NS)
             else:
                 break
-        tables = [self.contents[one.path].table for one in written if one.path in self.contents]
+        tables = [self.contents[file.path].table for file in written if file.path in self.contents]
         figures = figures_of(pa.concat_tables(tables)) if tables and self.is_for_table else ()
         message = CommitQuery(self.project, self.query, tuple(written), figures)
         finder = LeaderFinder(host.endpoint, self.directory(host.machine))

@@ -51,11 +51,11 @@ class Compiler:
     def compile(self, project: str, text: str, warehouse: Warehouse) -> Compiled:
         """Compile one statement. Raises :class:`OdpsError`."""
         known = self._known.get((project, text))
-        if known is not None and all(warehouse.find(project, name) is one for name, one in known.used.items()):
+        if known is not None and all(warehouse.find(project, name) is stored for name, stored in known.used.items()):
             return known
         catalogue = ProjectCatalogue(
             lambda name: warehouse.find(project, name),
-            lambda: tuple(one.table.name for one in warehouse.tables(project)),
+            lambda: tuple(stored_table.table.name for stored_table in warehouse.tables(project)),
         )
         own: MapReduceProgram | None = None
         statement: s.Statement
@@ -70,9 +70,9 @@ class Compiler:
                 raise OdpsError(error.code, str(error)) from None
         tables: dict[str, StoredTable] = {}
         for stage in stages.stages if stages is not None else ():
-            for one in stage.inputs:
-                if isinstance(one, TableInput):
-                    tables[one.table.lower()] = catalogue.used[one.table.lower()]
+            for source in stage.inputs:
+                if isinstance(source, TableInput):
+                    tables[source.table.lower()] = catalogue.used[source.table.lower()]
         compiled = Compiled(statement, stages, tables, catalogue.used, own)
         if not isinstance(statement, s.CreateTable | s.DropTable):
             if len(self._known) >= _MOST:

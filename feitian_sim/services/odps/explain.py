@@ -20,7 +20,7 @@ def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...],
         rows.append(
             (
                 stage.name,
-                ", ".join(_source(one, stage) for one in stage.inputs) or "nothing",
+                ", ".join(_source(stage_input, stage) for stage_input in stage.inputs) or "nothing",
                 str(cost.instances),
                 rounded_size(cost.read_bytes),
                 f"{stage.rows_estimate:.0f}",
@@ -33,8 +33,8 @@ def explained(compiled: Compiled, builder: JobBuilder) -> tuple[tuple[str, ...],
     return _NAMES, tuple(rows)
 
 
-def _source(one: TableInput | StageInput, stage: Stage) -> str:
-    if isinstance(one, TableInput):
-        partitions = f" ({len(one.partitions)} partitions)" if one.partitions is not None else ""
-        return f"{one.table}{partitions}"
-    return f"{one.stage} ({'gathered' if stage.single else one.exchange})"
+def _source(stage_input: TableInput | StageInput, stage: Stage) -> str:
+    if isinstance(stage_input, TableInput):
+        partitions = f" ({len(stage_input.partitions)} partitions)" if stage_input.partitions is not None else ""
+        return f"{stage_input.table}{partitions}"
+    return f"{stage_input.stage} ({'gathered' if stage.single else stage_input.exchange})"

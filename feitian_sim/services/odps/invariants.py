@@ -73,11 +73,11 @@ def _table(columns: str, text: str) -> Any:
 
 def _same(said: list[str], right: tuple[Any, ...]) -> bool:
     """Whether a row of an answer is that of the reference."""
-    for one, other in zip(said, right, strict=True):
+    for value, other in zip(said, right, strict=True):
         if isinstance(other, float):
-            if not one or not math.isclose(float(one), other, rel_tol=_ERROR, abs_tol=_ERROR):
+            if not value or not math.isclose(float(value), other, rel_tol=_ERROR, abs_tol=_ERROR):
                 return False
-        elif one != ("" if other is None else str(other)):
+        elif value != ("" if other is None else str(other)):
             return False
     return True
 
@@ -116,7 +116,7 @@ class AnswersAreRight(Invariant):
         if not isinstance(tree, exp.Insert):
             return
         # Statements of a checked load read tables that never change.
-        sources = {one.name: self._states[one.name][-1][1] for one in tree.expression.find_all(exp.Table)}
+        sources = {table.name: self._states[table.name][-1][1] for table in tree.expression.find_all(exp.Table)}
         rows, states = _rows(tree.expression, sources), self._states[tree.this.name]
         before = states[-1][1]
         rows = rows.rename_columns(before.column_names).cast(before.schema)
@@ -132,7 +132,7 @@ class AnswersAreRight(Invariant):
 
         asked_ns, text = self._asked[fact.query]
         tree = _parsed(text)
-        names = list(dict.fromkeys(one.name for one in tree.find_all(exp.Table) if one.name in self._states))
+        names = list(dict.fromkeys(table.name for table in tree.find_all(exp.Table) if table.name in self._states))
         _, *said = csv.reader(io.StringIO(fact.text))
         wrong = ""
         self.evaluated += 1

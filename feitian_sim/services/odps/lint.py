@@ -43,7 +43,7 @@ def loads_have_projects(draft: LintContext) -> Iterator[Problem]:
             message = f"there is no project {load.project!r}{suggestion(load.project, odps.projects)}"
             yield draft.problem((*path, "project"), message)
             continue
-        without = [one.name for one in odps.tables if one.project == load.project and one.file is None]
+        without = [table.name for table in odps.tables if table.project == load.project and table.file is None]
         if load.answers and without:
             message = (
                 f"of {', '.join(without)} only statistics are known, so queries have no answer: give the table a file, "

@@ -56,7 +56,7 @@ class Pairs:
 
     def part(self, _: Pattern, number: int, parts: int) -> Pairs:
         """The pairs with the keys of one reader."""
-        return Pairs([one for one in self.pairs if crc32(one[0].encode()) % parts == number])
+        return Pairs([pair for pair in self.pairs if crc32(pair[0].encode()) % parts == number])
 
 
 class ProgramStage(DataStage):
@@ -122,7 +122,7 @@ def plan_of(
         raise OdpsError(errors.SEMANTICS, f"{target} is partitioned: a program writes to a table without partitions")
     statistics = catalogue.statistics(source)
     size_bytes = float(catalogue.used[source].size_bytes)
-    columns = tuple(one.name for one in tables[0].all_columns)
+    columns = tuple(column.name for column in tables[0].all_columns)
     pairs = (Column("key", "STRING"), Column("value", "STRING"))
     rows = float(statistics.rows if statistics is not None else 0)
     stages = (

@@ -100,7 +100,7 @@ class UploadTable:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return 256 + 96 * sum(len(one.files) for one in self.partitions)
+        return 256 + 96 * sum(len(partition.files) for partition in self.partitions)
 
 
 def refusals_in(answer: object) -> tuple[str, ...]:

@@ -155,7 +155,7 @@ class Queries:
             fixed = tuple(value for _, value in statement.partition or ())
             return Target(stored.table.columns, fixed, statement.dynamic)
         if isinstance(statement, s.CreateTable):
-            return Target(tuple((one.name, one.type) for one in statement.schema.columns))
+            return Target(tuple((column.name, column.type) for column in statement.schema.columns))
         return None
 
     def _submitted(self, query: str, answer: object) -> None:
@@ -247,7 +247,7 @@ class Queries:
 
         statement = compiled.statement
         if isinstance(statement, s.Query):
-            columns = tuple((one.name, one.type) for one in statement.columns)
+            columns = tuple((column.name, column.type) for column in statement.columns)
             finished = replace(finished, files=tuple(file.path for file in asked.files), columns=columns)
             self._log.write((finished,), durable)
         else:
@@ -269,7 +269,7 @@ class Queries:
             if stored is None or _layout(stored.table) != _layout(compiled.used[name].table):
                 raise OdpsError(errors.DDL, f"the table {name} has been dropped or changed meanwhile")
             table = stored.table
-            there = {one.values: one for one in stored.partitions}
+            there = {partition.values: partition for partition in stored.partitions}
         if asked.figures:
             table = replace(table, figures=asked.figures)
         elif compiled.plan is not None and not compiled.has_rows and _replaces_all_rows(statement, table, there):
@@ -296,9 +296,11 @@ class Queries:
         if most is None:
             return
         stored = self._warehouse.find(project, table.name)
-        before = {one.id: one for one in stored.partitions} if stored is not None else {}
-        more = sum(size for one in partitions for _, size, _ in one.files)
-        less = sum(size for one in partitions if one.id in before for _, size, _ in before[one.id].files)
+        before = {old.id: old for old in stored.partitions} if stored is not None else {}
+        more = sum(size for partition in partitions for _, size, _ in partition.files)
+        less = sum(
+            size for partition in partitions if partition.id in before for _, size, _ in before[partition.id].files
+        )
         size_bytes = self._warehouse.size_bytes(project) + more - less
         if size_bytes > most:
             raise OdpsError(
@@ -340,7 +342,7 @@ def _created(statement: s.Statement) -> s.CreateTable:
 def table_of(project: str, statement: s.CreateTable, *, has_rows: bool = True) -> Table:
     """The record of a new table."""
     schema = statement.schema
-    columns = tuple((one.name, one.type) for one in schema.columns)
-    keys = tuple((one.name, one.type) for one in schema.partitioned_by)
+    columns = tuple((column.name, column.type) for column in schema.columns)
+    keys = tuple((column.name, column.type) for column in schema.partitioned_by)
     days = schema.lifecycle_days or 0
     return Table(f"{project}.{schema.name}", project, schema.name, columns, keys, days, has_rows=has_rows)

@@ -40,20 +40,22 @@ class JobBuilder:
         found: dict[str, int] = {}
         stages = {stage.name: stage for stage in plan.stages}
         for stage in plan.stages:
-            scans = [one for one in stage.inputs if isinstance(one, TableInput)]
-            taken = [one for one in stage.inputs if isinstance(one, StageInput)]
-            beside = next((one for one in taken if one.exchange == "one-to-one"), None)
+            scans = [source for source in stage.inputs if isinstance(source, TableInput)]
+            taken = [source for source in stage.inputs if isinstance(source, StageInput)]
+            beside = next((source for source in taken if source.exchange == "one-to-one"), None)
             if stage.single:
                 found[stage.name] = 1
             elif scans:
-                read_bytes = sum(self._scanned_bytes(one, tables) for one in scans)
+                read_bytes = sum(self._scanned_bytes(scan, tables) for scan in scans)
                 found[stage.name] = max(1, -(-read_bytes // self._config.split))
             elif beside is not None:
                 found[stage.name] = found[beside.stage]
             elif self._config.exchange_instances is not None:
                 found[stage.name] = self._config.exchange_instances
             else:
-                dealt_bytes = sum(int(stages[one.stage].bytes_estimate) for one in taken if one.exchange == "shuffle")
+                dealt_bytes = sum(
+                    int(stages[source.stage].bytes_estimate) for source in taken if source.exchange == "shuffle"
+                )
                 wanted = -(-dealt_bytes // self._config.exchange_split)
                 found[stage.name] = min(self._config.most_instances, max(1, wanted))
         return found
@@ -83,12 +85,12 @@ class JobBuilder:
 
     def read_bytes(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> int:
         """Bytes of tables that a query reads: of the partitions and columns that it needs."""
-        scans = [one for stage in plan.stages for one in stage.inputs if isinstance(one, TableInput)]
-        return sum(self._scanned_bytes(one, tables) for one in scans)
+        scans = [source for stage in plan.stages for source in stage.inputs if isinstance(source, TableInput)]
+        return sum(self._scanned_bytes(scan, tables) for scan in scans)
 
-    def _scanned_bytes(self, one: TableInput, tables: Mapping[str, StoredTable]) -> int:
-        stored = tables[one.table.lower()]
-        return int(stored.width(one.columns) * sum(file.size_bytes for file in stored.files_for(one).values()))
+    def _scanned_bytes(self, scan: TableInput, tables: Mapping[str, StoredTable]) -> int:
+        stored = tables[scan.table.lower()]
+        return int(stored.width(scan.columns) * sum(file.size_bytes for file in stored.files_for(scan).values()))
 
     def job(
         self,
@@ -110,9 +112,9 @@ class JobBuilder:
         for stage in plan.stages:
             is_last = stage is plan.stages[-1]
             files: dict[str, TableFile] = {}
-            for one in stage.inputs:
-                if isinstance(one, TableInput):
-                    for path, file in tables[one.table.lower()].files_for(one).items():
+            for source in stage.inputs:
+                if isinstance(source, TableInput):
+                    for path, file in tables[source.table.lower()].files_for(source).items():
                         # Several inputs may read the same file.
                         there = files.get(path)
                         files[path] = file if there is None else replace(file, inputs=(*there.inputs, *file.inputs))
@@ -142,13 +144,13 @@ class JobBuilder:
         target: Target | None,
         own: MapReduceProgram | None,
     ) -> SizedStage:
-        scans = [one for one in stage.inputs if isinstance(one, TableInput)]
+        scans = [source for source in stage.inputs if isinstance(source, TableInput)]
         stored_bytes = sum(file.size_bytes for file in files.values())
-        read_bytes = sum(self._scanned_bytes(one, tables) for one in scans)
+        read_bytes = sum(self._scanned_bytes(scan, tables) for scan in scans)
         width = read_bytes / stored_bytes if stored_bytes else 0.0
         if by_size:
             return SizedStage(stage, self._config.costs, width)
-        types = {one.name: tables[one.table.lower()].types for one in scans}
+        types = {scan.name: tables[scan.table.lower()].types for scan in scans}
         parts = stage, self._config.costs, width, files, types, sources, target
         return DataStage(*parts) if own is None else ProgramStage(own, *parts)
 

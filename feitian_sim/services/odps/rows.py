@@ -45,7 +45,7 @@ class Rows:
             return self
         if pattern == "shuffle":
             if parts not in self._parts:
-                self._parts[parts] = [Rows(one) for one in split(self.table, self.keys, parts)]
+                self._parts[parts] = [Rows(piece) for piece in split(self.table, self.keys, parts)]
             return self._parts[parts][number]
         count = self.table.num_rows
         first, end = count * number // parts, count * (number + 1) // parts

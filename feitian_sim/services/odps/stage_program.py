@@ -30,9 +30,9 @@ from feitian_sim.services.odps.sql.types import arrow_type
 Taken = Mapping[tuple[str, Pattern], Sequence[Any]]
 
 
-def pattern_of(stage: Stage, one: StageInput) -> Pattern:
+def pattern_of(stage: Stage, stage_input: StageInput) -> Pattern:
     """The pattern of the edge from an earlier stage. A stage with a single instance receives all rows."""
-    return "broadcast" if stage.single else one.exchange
+    return "broadcast" if stage.single else stage_input.exchange
 
 
 def compute_time_ns(costs: CostConfig, scanned_bytes: int, taken_bytes: int) -> int:
@@ -122,11 +122,11 @@ class DataStage(SizedStage):
 
     def _run(self, instance: InstanceSight, files: Sequence[tuple[Split, Any]], taken: Taken) -> DataOutput:
         relations: dict[str, pa.Table] = {}
-        for one in self.stage.inputs:
-            if isinstance(one, TableInput):
-                relations[one.name] = self._scanned(one, files)
+        for stage_input in self.stage.inputs:
+            if isinstance(stage_input, TableInput):
+                relations[stage_input.name] = self._scanned(stage_input, files)
             else:
-                relations[one.name] = self._taken(one, taken)
+                relations[stage_input.name] = self._taken(stage_input, taken)
         table = run_stage(self.stage.sql, relations)
         taken_bytes = sum(part.size_bytes for parts in taken.values() for part in parts)
         compute_ns = compute_time_ns(self._costs, self.read_bytes(instance), taken_bytes)
@@ -134,14 +134,14 @@ class DataStage(SizedStage):
             return DataOutput(compute_ns, Rows(table, self.stage.shuffle_by))
         return self._written(compute_ns, table, self._target)
 
-    def _scanned(self, one: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
+    def _scanned(self, scan: TableInput, files: Sequence[tuple[Split, Any]]) -> pa.Table:
         """The rows of its parts of a table's files, with the values of their partitions."""
-        types = self._types[one.name]
-        schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in one.columns])
+        types = self._types[scan.name]
+        schema = pa.schema([(name.lower(), arrow_type(types[name.lower()])) for name in scan.columns])
         parts = [schema.empty_table()]
         for split, rows in files:
             file = self._files[split.path]
-            if one.name not in file.inputs:
+            if scan.name not in file.inputs:
                 continue
             table = rows.within(split.offset_bytes, split.length_bytes, file.size_bytes)
             values = dict(file.values)
@@ -154,10 +154,10 @@ class DataStage(SizedStage):
             parts.append(pa.table(columns, schema=schema))
         return pa.concat_tables(parts)
 
-    def _taken(self, one: StageInput, taken: Taken) -> pa.Table:
-        parts = [part.table for part in taken.get((one.stage, pattern_of(self.stage, one)), ())]
+    def _taken(self, stage_input: StageInput, taken: Taken) -> pa.Table:
+        parts = [part.table for part in taken.get((stage_input.stage, pattern_of(self.stage, stage_input)), ())]
         if not parts:
-            columns = self._sources[one.stage].columns
+            columns = self._sources[stage_input.stage].columns
             return pa.schema([(column.name, arrow_type(column.type)) for column in columns]).empty_table()
         # An empty output may have the null type where the others have a real one.
         return pa.concat_tables(parts, promote_options="permissive")

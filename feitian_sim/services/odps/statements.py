@@ -105,10 +105,10 @@ class Statements:
         statement = compiled.statement
         match statement:
             case s.ShowTables():
-                return ("table",), tuple((one.table.name,) for one in self._warehouse.tables(project))
+                return ("table",), tuple((stored_table.table.name,) for stored_table in self._warehouse.tables(project))
             case s.ShowPartitions():
                 stored = self._table(project, statement.table)
-                return ("partition",), tuple((one.id.partition("/")[2],) for one in stored.partitions)
+                return ("partition",), tuple((partition.id.partition("/")[2],) for partition in stored.partitions)
             case s.Describe():
                 return ("column", "type", "comment"), _described(self._table(project, statement.table))
             case s.Explain():
@@ -153,8 +153,8 @@ class Statements:
     def _change_partitions(
         self, stored: StoredTable, statement: s.AddPartitions | s.DropPartitions, record: Query, done: Done
     ) -> None:
-        table, there = stored.table, {one.values: one for one in stored.partitions}
-        wanted = [tuple(value for _, value in one) for one in statement.partitions]
+        table, there = stored.table, {partition.values: partition for partition in stored.partitions}
+        wanted = [tuple(value for _, value in spec) for spec in statement.partitions]
         if isinstance(statement, s.AddPartitions):
             found = [values for values in wanted if values in there]
             if found and not statement.if_not_exists:
@@ -168,7 +168,7 @@ class Statements:
             return
         missing = [values for values in wanted if values not in there]
         if missing and not statement.if_exists:
-            known = ", ".join(one.id.partition("/")[2] for one in stored.partitions[:10]) or "none"
+            known = ", ".join(partition.id.partition("/")[2] for partition in stored.partitions[:10]) or "none"
             raise OdpsError(errors.DDL, f"there is no partition {partition_id(table, missing[0])} (there are {known})")
         gone = [there[values] for values in dict.fromkeys(wanted) if values in there]
         self._warehouse.change("drop partition", table, gone=gone, more=(record,), then=done)
@@ -181,7 +181,7 @@ class Statements:
         if self._warehouse.find(asked.project, asked.table.name) is not None:
             self._warehouse.log.write((), lambda: call.reply(m.Committed()))
             return
-        partitions = [replace(one, changed_ns=self._sim.now) for one in asked.partitions]
+        partitions = [replace(partition, changed_ns=self._sim.now) for partition in asked.partitions]
         self._warehouse.change("upload", asked.table, partitions, then=lambda: call.reply(m.Committed()))
 
 
@@ -202,7 +202,7 @@ def _check_size(compiled: Compiled) -> None:
 
 def _described(stored: StoredTable) -> tuple[tuple[str, ...], ...]:
     table = stored.table
-    rows = sum(rows for one in stored.partitions for _, _, rows in one.files)
+    rows = sum(rows for partition in stored.partitions for _, _, rows in partition.files)
     lifecycle = f", deleted after {table.lifecycle_days} days without a change" if table.lifecycle_days else ""
     return (
         *((name, kind, "") for name, kind in table.columns),

@@ -19,16 +19,16 @@ class StoredTable:
     table: Table
     partitions: Sequence[Partition]
 
-    def files_for(self, one: TableInput) -> dict[str, TableFile]:
+    def files_for(self, scan: TableInput) -> dict[str, TableFile]:
         """The files that an input of a stage reads, by path."""
         names = [name for name, _ in self.table.partitioned_by]
-        wanted = None if one.partitions is None else {tuple(value for _, value in spec) for spec in one.partitions}
+        wanted = None if scan.partitions is None else {tuple(value for _, value in spec) for spec in scan.partitions}
         found: dict[str, TableFile] = {}
         for partition in self.partitions:
             if wanted is None or partition.values in wanted:
                 values = tuple(zip(names, partition.values, strict=True))
                 for path, size_bytes, _ in partition.files:
-                    found[path] = TableFile((one.name,), size_bytes, values)
+                    found[path] = TableFile((scan.name,), size_bytes, values)
         return found
 
     @property

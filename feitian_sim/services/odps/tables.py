@@ -44,23 +44,23 @@ def first_table(config: TableConfig, data_file: Callable[[str], Path]) -> tuple[
         f"{config.project}.{name}",
         config.project,
         name,
-        tuple((one, types[one]) for one in own),
-        tuple((one, types[one]) for one in keys),
+        tuple((column, types[column]) for column in own),
+        tuple((key, types[key]) for key in keys),
         config.lifecycle,
         figures_of(rows),
     )
     if not keys:
         return table, (((), _files(rows, config.files)),)
-    texts = pa.table([rows.column(one).cast(pa.string()) for one in keys], names=list(keys))
-    order = [(one, "ascending") for one in keys]
+    texts = pa.table([rows.column(key).cast(pa.string()) for key in keys], names=list(keys))
+    order = [(key, "ascending") for key in keys]
     partitions: list[FirstPartition] = []
     for spec in texts.group_by(list(keys)).aggregate([]).sort_by(order).to_pylist():
-        values = tuple(spec[one] for one in keys)
+        values = tuple(spec[key] for key in keys)
         if None in values:
             raise ScenarioError(f"table {config.name}: {config.file} has rows without a value for {', '.join(keys)}")
         mask = pc.equal(texts.column(keys[0]), values[0])
-        for one, value in zip(keys[1:], values[1:], strict=True):
-            mask = pc.and_(mask, pc.equal(texts.column(one), value))
+        for key, value in zip(keys[1:], values[1:], strict=True):
+            mask = pc.and_(mask, pc.equal(texts.column(key), value))
         partitions.append((values, _files(rows.filter(mask).select(own), config.files)))
     return table, tuple(partitions)
 
@@ -94,7 +94,7 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
         if path.suffix == ".parquet":
             rows = pyarrow.parquet.read_schema(path).empty_table() if schema_only else pyarrow.parquet.read_table(path)
         else:
-            types = {one.name: arrow_type(one.type) for one in given}
+            types = {column.name: arrow_type(column.type) for column in given}
             rows = pyarrow.csv.read_csv(path, convert_options=pyarrow.csv.ConvertOptions(column_types=types))
         names = [name.lower() for name in rows.column_names]
         twice = next((name for name in names if names.count(name) > 1), None)
@@ -104,15 +104,16 @@ def _read(config: TableConfig, path: Path, given: tuple[Column, ...], *, schema_
             )
         rows = rows.rename_columns(names)
         if not given:
-            return rows.cast(pa.schema([(one.name, _nearest_type(one.type)) for one in rows.schema]))
-        missing = [one.name for one in given if one.name not in rows.column_names]
+            return rows.cast(pa.schema([(field.name, _nearest_type(field.type)) for field in rows.schema]))
+        missing = [column.name for column in given if column.name not in rows.column_names]
         if missing:
             raise ScenarioError(
                 f"table {config.name}: {config.file} has no column {', '.join(missing)} "
                 f"(columns: {', '.join(rows.column_names)})"
             )
         return pa.table(
-            [rows.column(one.name).cast(arrow_type(one.type)) for one in given], names=[one.name for one in given]
+            [rows.column(column.name).cast(arrow_type(column.type)) for column in given],
+            names=[column.name for column in given],
         )
     except (pa.ArrowInvalid, pa.ArrowNotImplementedError) as error:
         raise ScenarioError(f"table {config.name}: {config.file} cannot be read: {error}") from None
@@ -156,26 +157,28 @@ def _distinct(statistics: ColumnStatisticsConfig, kind: str) -> float | None:
 def _by_size(config: TableConfig, columns: tuple[Column, ...]) -> tuple[Table, tuple[FirstPartition, ...]]:
     """A table of which only statistics are known."""
     assert config.rows is not None, "a table without a file has a number of rows"
-    known = {name.lower(): one for name, one in config.statistics.items()}
+    known = {name.lower(): statistics for name, statistics in config.statistics.items()}
     for name in known:
-        if name not in [one.name for one in columns]:
+        if name not in [column.name for column in columns]:
             raise ScenarioError(f"table {config.name}: statistics of {name}, which is not among its columns")
     figures: list[ColumnFigures] = []
-    for one in columns:
-        of = known.get(one.name, ColumnStatisticsConfig())
-        figures.append((one.name, _distinct(of, one.type), of.width or value_width(one.type), of.nulls, of.low, of.high))
+    for column in columns:
+        of = known.get(column.name, ColumnStatisticsConfig())
+        figures.append(
+            (column.name, _distinct(of, column.type), of.width or value_width(column.type), of.nulls, of.low, of.high)
+        )
     name = config.name.lower()
     table = Table(
         f"{config.project}.{name}",
         config.project,
         name,
-        tuple((one.name, one.type) for one in columns),
+        tuple((column.name, column.type) for column in columns),
         (),
         config.lifecycle,
         tuple(figures),
         has_rows=False,
     )
-    width_bytes = sum(one[2] or 0.0 for one in figures)
+    width_bytes = sum(entry[2] or 0.0 for entry in figures)
     files = tuple(
         (int(rows * width_bytes), rows, None)
         for number in range(config.files)

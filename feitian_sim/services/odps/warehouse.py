@@ -48,7 +48,7 @@ class Warehouse:
         self._watch_lifecycles()
 
     def _store(self, table: Table, partitions: Iterable[Partition]) -> None:
-        stored = StoredTable(table, tuple(sorted(partitions, key=lambda one: one.values)))
+        stored = StoredTable(table, tuple(sorted(partitions, key=lambda partition: partition.values)))
         self._sizes[table.project] += stored.size_bytes - self._size(table.id)
         self._stored[table.id] = stored
 
@@ -64,8 +64,8 @@ class Warehouse:
 
     def tables(self, project: str) -> tuple[StoredTable, ...]:
         """The tables of a project, by name."""
-        found = [one for one in self._stored.values() if one.table.project == project]
-        return tuple(sorted(found, key=lambda one: one.table.name))
+        found = [stored for stored in self._stored.values() if stored.table.project == project]
+        return tuple(sorted(found, key=lambda stored: stored.table.name))
 
     def size_bytes(self, project: str) -> int:
         """The size of all tables of a project."""
@@ -87,16 +87,21 @@ class Warehouse:
         ``more``: records that change together with them. ``then()`` when all that is durable.
         """
         before = self._stored.get(table.id)
-        there = {} if before is None else {one.id: one for one in before.partitions}
-        old_files = {path for one in (*partitions, *gone) if one.id in there for path, _, _ in there[one.id].files}
-        changes: list[Change] = [*more, *partitions, *((Partition, one.id) for one in gone)]
+        there = {} if before is None else {partition.id: partition for partition in before.partitions}
+        old_files = {
+            path
+            for partition in (*partitions, *gone)
+            if partition.id in there
+            for path, _, _ in there[partition.id].files
+        }
+        changes: list[Change] = [*more, *partitions, *((Partition, partition.id) for partition in gone)]
         if before is None or before.table != table:
             changes.append(table)
-        for one in gone:
-            there.pop(one.id, None)
-        there.update({one.id: one for one in partitions})
+        for partition in gone:
+            there.pop(partition.id, None)
+        there.update({partition.id: partition for partition in partitions})
         self._store(table, there.values())
-        needed = {path for one in partitions for path, _, _ in one.files}
+        needed = {path for partition in partitions for path, _, _ in partition.files}
         unneeded = [path for path in sorted(old_files) if path not in needed]
         self.log.write(changes, lambda: self._changed(why, table, partitions, gone, unneeded, then))
         self._watch_lifecycles()
@@ -107,8 +112,8 @@ class Warehouse:
         """Delete a table."""
         stored = self._stored.pop(table.id)
         self._sizes[table.project] -= stored.size_bytes
-        files = [path for one in stored.partitions for path, _, _ in one.files]
-        changes = [*more, (Table, table.id), *((Partition, one.id) for one in stored.partitions)]
+        files = [path for partition in stored.partitions for path, _, _ in partition.files]
+        changes = [*more, (Table, table.id), *((Partition, partition.id) for partition in stored.partitions)]
         self.log.write(changes, lambda: self._changed(why, table, (), stored.partitions, files, then))
 
     def _changed(
@@ -120,11 +125,11 @@ class Warehouse:
         files: Sequence[str],
         then: Callable[[], object],
     ) -> None:
-        for one in (*partitions, *gone):
-            values = "/".join(one.values)
-            is_gone = one in gone
-            size_bytes = 0 if is_gone else sum(size for _, size, _ in one.files)
-            count = 0 if is_gone else len(one.files)
+        for partition in (*partitions, *gone):
+            values = "/".join(partition.values)
+            is_gone = partition in gone
+            size_bytes = 0 if is_gone else sum(size for _, size, _ in partition.files)
+            count = 0 if is_gone else len(partition.files)
             self._sim.emit(TableChanged(table.id, values, why, count, size_bytes))
         if files:
             self._owner.process(self._delete(files))
@@ -143,11 +148,13 @@ class Warehouse:
     # Lifecycles
 
     def _expires_ns(self, stored: StoredTable) -> list[tuple[int, Partition]]:
-        return [(one.changed_ns + stored.table.lifecycle_days * DAY, one) for one in stored.partitions]
+        return [(partition.changed_ns + stored.table.lifecycle_days * DAY, partition) for partition in stored.partitions]
 
     def _watch_lifecycles(self) -> None:
         """Set a timer for the earliest lifecycle expiry, if any."""
-        due_ns = [at for one in self._stored.values() if one.table.lifecycle_days for at, _ in self._expires_ns(one)]
+        due_ns = [
+            at for stored in self._stored.values() if stored.table.lifecycle_days for at, _ in self._expires_ns(stored)
+        ]
         if self._lifecycle is not None:
             self._lifecycle.cancel()
             self._lifecycle = None
@@ -159,7 +166,7 @@ class Warehouse:
         for stored in list(self._stored.values()):
             if not stored.table.lifecycle_days:
                 continue
-            old = [one for at, one in self._expires_ns(stored) if at <= self._sim.now]
+            old = [partition for at, partition in self._expires_ns(stored) if at <= self._sim.now]
             if old and stored.table.partitioned_by:
                 # In a partitioned table only the partitions expire.
                 self.change("lifecycle", stored.table, gone=old)

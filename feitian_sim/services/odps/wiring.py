@@ -54,10 +54,10 @@ class OdpsCell:
             fuxi=lambda process: fuxi.client(process.machine, _USER, process.owner),
         )
         self.masters = context.servers(
-            MASTER_ROLE, lambda machine, _: OdpsMaster(sim, machine, parts), leads=lambda one: one.term is not None
+            MASTER_ROLE, lambda machine, _: OdpsMaster(sim, machine, parts), leads=lambda master: master.term is not None
         )
         self._clients = 0
-        self._tables = [first_table(one, context.data_file) for one in config.tables]
+        self._tables = [first_table(table, context.data_file) for table in config.tables]
         #: Callbacks that wait for the initial tables; None once these exist.
         self._waiting: list[Callable[[], object]] | None = []
         context.at_start.append(lambda: sim.process(self._load()))
@@ -149,7 +149,7 @@ class OdpsCell:
         )
 
     def _sample(self) -> None:
-        term = next((one.term for one in self.masters if one.term is not None), None)
+        term = next((master.term for master in self.masters if master.term is not None), None)
         if term is not None and self._sim.facts.wants(ProjectSampled):
             for project in self.config.projects:
                 waiting, running = term.queries.counts(project)

@@ -71,4 +71,6 @@ class Buckets:
         """List the buckets."""
         rows = yield from self._index.tables.scan(BUCKETS, (), ())
         found = [bucket_of(str(name), row, self._sim.now) for (name,), row in rows]
-        return m.BucketsListed(tuple([m.BucketInfo(one.name, one.versioning, one.created_ns) for one in found]))
+        return m.BucketsListed(
+            tuple([m.BucketInfo(bucket.name, bucket.versioning, bucket.created_ns) for bucket in found])
+        )

@@ -260,7 +260,7 @@ class ObjectClient:
                     raise
                 # The object was replaced while it was read.
                 continue
-            return m.ObjectGot(info, joined([first.content, *(one.content for one in others)]))
+            return m.ObjectGot(info, joined([first.content, *(got.content for got in others)]))
 
     def head(
         self, bucket: str, key: str, version: str = "", conditions: m.Conditions | None = None

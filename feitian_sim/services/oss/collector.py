@@ -145,7 +145,7 @@ class Collector:
             yield from self._notes.remove(path)
             return
         for first in range(0, len(living), _AT_ONCE):
-            yield self._sim.all_of([self._notes.run(self._move(*one)) for one in living[first : first + _AT_ONCE]])
+            yield self._sim.all_of([self._notes.run(self._move(*record)) for record in living[first : first + _AT_ONCE]])
         if (yield from self._living(path, records)):
             # Some could not be moved. The note is still there: another server tries again.
             return
@@ -164,10 +164,10 @@ class Collector:
         """The records of a shared file that belong to objects."""
         said: dict[int, tuple[Content, RowKey]] = {}
         offset_bytes = 0
-        for one in records:
-            content, (first, rest) = from_record(one.value)
+        for record in records:
+            content, (first, rest) = from_record(record.value)
             said[offset_bytes] = content, (first, rest)
-            offset_bytes += one.length_bytes
+            offset_bytes += record.length_bytes
         found: list[Living] = []
         keys = list(dict.fromkeys(key for _, key in said.values()))
         for at in range(0, len(keys), _AT_ONCE):

@@ -237,7 +237,7 @@ class DataFiles:
         offset_bytes = piece.offset_bytes + begin_bytes
         if not piece.source:
             records = yield from self._pangu.read_records(piece.file, offset_bytes, end_bytes - begin_bytes)
-            return joined([from_record(one.value)[0] for one in records])
+            return joined([from_record(record.value)[0] for record in records])
         length_bytes = min(end_bytes + -end_bytes % piece.block_bytes, piece.size_bytes) - begin_bytes
         read_bytes = yield from self._pangu.read_file(piece.file, offset_bytes, length_bytes)
         return (Run(piece.source, offset_bytes, min(read_bytes, length_bytes)),)

@@ -130,7 +130,7 @@ class LinearizableObjects(Linearizable):
         if listed is None:
             super()._returned(now_ns, fact)
             return
-        there = dict(one.split("=") for one in fact.result.split()) if fact.outcome == "ok" else {}
+        there = dict(entry.split("=") for entry in fact.result.split()) if fact.outcome == "ok" else {}
         for name, operation in listed.items():
             if fact.outcome == "ok":
                 self.history.ok(operation, there.get(name), now_ns)

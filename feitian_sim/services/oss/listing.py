@@ -71,7 +71,7 @@ class Page:
             if folder:
                 self._prefixes.append(folder)
             else:
-                self._objects += [info_of(name, one, is_latest=place == 0) for place, one in enumerate(shown)]
+                self._objects += [info_of(name, version, is_latest=place == 0) for place, version in enumerate(shown)]
             self._entries += 1
             self._last = folder or name
             self._go_on(self._path_of(self._last), is_folder=bool(folder))

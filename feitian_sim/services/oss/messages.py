@@ -237,7 +237,7 @@ class ObjectsListed:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        names = sum([len(one.key) for one in self.objects]) + sum(map(len, self.prefixes))
+        names = sum([len(info.key) for info in self.objects]) + sum(map(len, self.prefixes))
         return _HEAD_BYTES + names + _ENTRY_BYTES * (len(self.objects) + len(self.prefixes))
 
 

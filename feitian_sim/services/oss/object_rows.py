@@ -80,11 +80,11 @@ class ObjectRow:
 
     def version(self, version_id: str) -> Version | None:
         """The version with this id."""
-        return next((one for one in self.versions if one.id == version_id), None)
+        return next((version for version in self.versions if version.id == version_id), None)
 
     def made_by(self, origin: str) -> Version | None:
         """The version that a request or an upload has made."""
-        return next((one for one in self.versions if one.origin == origin), None)
+        return next((version for version in self.versions if version.origin == origin), None)
 
     @property
     def pieces(self) -> tuple[Piece, ...]:
@@ -94,21 +94,21 @@ class ObjectRow:
     def added(self, version: Version) -> ObjectRow:
         """The object after a version was written, in place of one with the same id."""
         sequence = self.versions[0].sequence + 1 if self.versions else 1
-        others = tuple([one for one in self.versions if one.id != version.id])
+        others = tuple([other for other in self.versions if other.id != version.id])
         return ObjectRow((replace(version, sequence=sequence), *others))
 
     def without(self, origin: str) -> ObjectRow:
         """The object without the version of this origin."""
-        left = tuple([one for one in self.versions if one.origin != origin])
+        left = tuple([version for version in self.versions if version.origin != origin])
         return self if len(left) == len(self.versions) else ObjectRow(left)
 
     def moved(self, piece: Piece, to: tuple[Piece, ...]) -> ObjectRow:
         """The object with the bytes of a piece in another place."""
 
         def pieces(version: Version) -> tuple[Piece, ...]:
-            return tuple([new for one in version.pieces for new in (to if one == piece else (one,))])
+            return tuple([new for old in version.pieces for new in (to if old == piece else (old,))])
 
-        return ObjectRow(tuple([replace(one, pieces=pieces(one)) for one in self.versions]))
+        return ObjectRow(tuple([replace(old_version, pieces=pieces(old_version)) for old_version in self.versions]))
 
 
 def given_up(before: ObjectRow, after: ObjectRow) -> tuple[Piece, ...]:
@@ -129,7 +129,7 @@ def change_of(before: ObjectRow, after: ObjectRow) -> tuple[dict[str, Cell], tup
     """The cells to set and to drop so that the row describes ``after``, which has versions."""
     old, new = _cells(before), _cells(after)
     return {name: cell for name, cell in new.items() if old.get(name) != cell}, tuple(
-        [one for one in old if one not in new]
+        [column for column in old if column not in new]
     )
 
 
@@ -138,7 +138,7 @@ def _cells(state: ObjectRow) -> Mapping[str, Cell]:
         return {}
     newest, *older = state.versions
     cells: dict[str, Cell] = {STAMP: state.stamp, CURRENT: encoded(newest)}
-    return cells | {f"v{one.sequence:010}": encoded(one) for one in older}
+    return cells | {f"v{version.sequence:010}": encoded(version) for version in older}
 
 
 def encoded(version: Version) -> bytes:

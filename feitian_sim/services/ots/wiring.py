@@ -61,7 +61,9 @@ class OtsCell:
         self._bounds = {name: _bounds(table, records[name]) for name, table in self._tables.items()}
         bounds = (b"", *(low for lows in self._bounds.values() for low in lows))
         pangu = context.cell(PanguCell)
-        files = ((pangu.dataset_path(one), pangu.dataset_size_bytes(one)) for one in range(pangu.dataset_paths()))
+        files = (
+            (pangu.dataset_path(number), pangu.dataset_size_bytes(number)) for number in range(pangu.dataset_paths())
+        )
         there = [records[name] for name, table in self._tables.items() if table.records]
         reserved = [(pangu.service_file(number), size_bytes) for number, size_bytes in service_files]
         rows = InitialRows([*service_tables, *there], bounds, chain(reserved, files), config.storage.block)

@@ -66,7 +66,7 @@ def restore_plan(
     backups = list(backups)
     if not backups:
         raise NotArchivedYet(INVALID_RESTORE_TIME, "Specified restore time is not valid: there is no backup yet")
-    backup = max([one for one in backups if one.at_ns <= at_ns], default=None)
+    backup = max([candidate for candidate in backups if candidate.at_ns <= at_ns], default=None)
     if backup is None:
         raise RdsError(INVALID_RESTORE_TIME, "Specified restore time is not valid: it is before the first backup")
     needed: list[ArchivedLog] = []
@@ -123,7 +123,7 @@ class BackupStore:
         yield from storage.end_copy(backup.first_lsn, ((0, 1),), backup.end_page, backup.last_lsn)
         for part in parts:
             got = yield from objects.get(bucket, _log_name(wanted.database, part))
-            records = [one for one in records_from(_bytes_of(got.content)) if one.time_ns <= wanted.at]
+            records = [record for record in records_from(_bytes_of(got.content)) if record.time_ns <= wanted.at]
             yield from _replay(member, records)
         member.sim.emit(Restored(member.database.name, wanted.database, wanted.at, storage.applied_lsn, start_ns))
 
@@ -155,7 +155,7 @@ def _names(objects: ObjectClient, bucket: str, prefix: str) -> Generator[Any, An
     after = ""
     while True:
         page = yield from objects.list(bucket, prefix, after=after)
-        found += [tuple(map(int, one.key[len(prefix) :].split("-"))) for one in page.objects]
+        found += [tuple(map(int, entry.key[len(prefix) :].split("-"))) for entry in page.objects]
         after = page.next
         if not after:
             return found
@@ -207,7 +207,7 @@ class _BackupWork:
             if error.code != BUCKET_ALREADY_EXISTS:
                 raise
         backups, archive = yield from listed(self._objects, self._config.bucket, self._database)
-        self._archived_lsn = max([one.last_lsn for one in archive], default=0)
+        self._archived_lsn = max([part.last_lsn for part in archive], default=0)
         return sorted(backups)
 
     def _archive(self) -> Generator[Any, Any, bool]:
@@ -219,11 +219,11 @@ class _BackupWork:
             records = list(log.tail)
         open_record = log.after(committed_lsn)
         until_ns = self._sim.now if open_record is None else open_record.time_ns - 1
-        records = [one for one in records if one.lsn <= committed_lsn]
+        records = [record for record in records if record.lsn <= committed_lsn]
         # A part without records means that nothing has committed since this LSN. It must not cover a gap.
         last_lsn = records[-1].lsn if records else max(self._archived_lsn, committed_lsn)
         part = ArchivedLog(records[0].lsn if records else last_lsn + 1, last_lsn, until_ns)
-        size_bytes = max(1, sum([one.size_bytes for one in records]))
+        size_bytes = max(1, sum([record.size_bytes for record in records]))
         content = _content_of(records_image(records), size_bytes)
         yield from self._objects.put(self._config.bucket, _log_name(self._database, part), content)
         self._archived_lsn = part.last_lsn

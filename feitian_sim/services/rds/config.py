@@ -263,7 +263,7 @@ class DatabaseConfig(StrictModel):
 
 def origin_of(database: DatabaseConfig, others: Iterable[DatabaseConfig]) -> DatabaseConfig:
     """The database that defines a database's initial tables: itself, or the source of its restore."""
-    by_name = {one.name: one for one in others}
+    by_name = {other.name: other for other in others}
     while database.restore is not None:
         database = by_name[database.restore.database]
     return database
@@ -301,12 +301,12 @@ class RdsConfig(StrictModel):
     @field_validator("databases")
     @classmethod
     def _names_differ(cls, databases: tuple[DatabaseConfig, ...]) -> tuple[DatabaseConfig, ...]:
-        names = [one.name for one in databases]
+        names = [database.name for database in databases]
         twice = next((name for name in names if names.count(name) > 1), None)
         if twice is not None:
             raise ValueError(f"two databases are called {twice}")
-        for one in databases:
-            source, seen = one, [one.name]
+        for database in databases:
+            source, seen = database, [database.name]
             while source.restore is not None:
                 found = next((other for other in databases if other.name == source.restore.database), None)
                 wanted = f"{source.name} is restored from the backups of {source.restore.database}"

@@ -68,7 +68,7 @@ class DatabaseInstances:
         self._sim = sim
         self._ecs = ecs
         self._config = config
-        self._flavours = {one.name: one.flavour_in(ecs.config.flavours) or "" for one in config.databases}
+        self._flavours = {database.name: database.flavour_in(ecs.config.flavours) or "" for database in config.databases}
 
     def begin(self, client: InstanceClient) -> None:
         """Request the instances."""

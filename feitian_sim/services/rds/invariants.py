@@ -117,7 +117,7 @@ class SerializableBank(Invariant):
                 return
             balances, _, lag_ns = text.partition(" lag_ns=")
             from_ns -= int(lag_ns or 0)
-            op, result = "read", tuple([int(one.partition(":")[2]) for one in balances.split()])
+            op, result = "read", tuple([int(account.partition(":")[2]) for account in balances.split()])
             if database in self._restored:
                 database, from_ns = self._restored[database]
                 to_ns = from_ns
@@ -138,10 +138,10 @@ class SerializableBank(Invariant):
         for from_ns, asked in self._open.values():
             self._see(from_ns, None, asked, "")
         history = History()
-        for one in sorted(self._seen, key=lambda one: one.from_ns):
-            operation = history.invoke(one.client, one.database, one.op, one.argument, one.from_ns)
-            if one.to_ns is not None:
-                history.ok(operation, one.result, one.to_ns)
+        for seen in sorted(self._seen, key=lambda seen: seen.from_ns):
+            operation = history.invoke(seen.client, seen.database, seen.op, seen.argument, seen.from_ns)
+            if seen.to_ns is not None:
+                history.ok(operation, seen.result, seen.to_ns)
         for verdict in check_all(history, lambda _: Bank()):
             self.evaluated += 1
             if not verdict.legal:
@@ -181,7 +181,7 @@ class MoneyIsConserved(Invariant):
         if asked is None or fact.outcome != "ok":
             return
         self.evaluated += 1
-        total = sum([int(one.partition(":")[2]) for one in fact.result.partition(" lag_ns=")[0].split()])
+        total = sum([int(account.partition(":")[2]) for account in fact.result.partition(" lag_ns=")[0].split()])
         expected = self._totals.setdefault(asked[1], total)
         if total != expected:
             self.broken(now_ns, f"{fact.client} read {total} in all accounts of {asked[1]}, and before that {expected}")

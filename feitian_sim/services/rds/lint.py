@@ -64,7 +64,7 @@ def loads_have_databases(draft: LintContext) -> Iterator[Problem]:
     rds = draft.config(RdsConfig)
     if rds is None or not draft.sound(("rds",)):
         return
-    databases = {one.name: one for one in rds.databases}
+    databases = {database.name: database for database in rds.databases}
     for path, load in draft.items("load"):
         if not isinstance(load, RdsOltpLoad | RdsBankLoad):
             continue

@@ -401,9 +401,9 @@ class Member:
             if not storage.has(statement.table):
                 call.reply(m.Refused(NO_SUCH_TABLE, f"there is no table {statement.table}"))
                 return
-        results = yield from storage.when_ready(lambda: tuple([self._result(one) for one in message.statements]))
+        results = yield from storage.when_ready(lambda: tuple([self._result(query) for query in message.statements]))
         size = sum(
-            [storage.rows_bytes(one.table, result) for one, result in zip(message.statements, results, strict=True)]
+            [storage.rows_bytes(query.table, result) for query, result in zip(message.statements, results, strict=True)]
         )
         call.reply(m.RowsRead(results, follower.lag_ns, size))
 

@@ -154,7 +154,7 @@ class AppendRedo:
     @property
     def wire_bytes(self) -> int:
         """Bytes on the wire."""
-        return _HEADER_BYTES + sum([one.size_bytes for one in self.records])
+        return _HEADER_BYTES + sum([redo.size_bytes for redo in self.records])
 
 
 @record

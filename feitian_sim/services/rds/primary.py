@@ -266,7 +266,7 @@ class Primary:
         if records is None:
             del self._links[link.name]
             return
-        records = [one for one in records if one.lsn <= end_lsn]
+        records = [record for record in records if record.lsn <= end_lsn]
         while records or is_heartbeat:
             sent, size_bytes = 0, 0
             while sent < len(records) and size_bytes < _SENT_BYTES:

@@ -58,16 +58,16 @@ class DatabaseProgram:
     def primary_of(self, database: str) -> Member | None:
         """The primary of a database, if it has one now."""
         members = self._members.values()
-        return next((one for one in members if one.database.name == database and one.is_primary), None)
+        return next((member for member in members if member.database.name == database and member.is_primary), None)
 
     def on(self, machine: Machine) -> list[Member]:
         """The members on a machine."""
-        return [one for one in self._members.values() if one.instance.machine is machine]
+        return [member for member in self._members.values() if member.instance.machine is machine]
 
     def lag_ns_on(self, machine: Machine) -> int:
         """The largest lag of the members on a machine; 0 where no member follows."""
-        return max([one.lag_ns or 0 for one in self.on(machine)], default=0)
+        return max([member.lag_ns or 0 for member in self.on(machine)], default=0)
 
     def alone_on(self, machine: Machine) -> int:
         """Number of primaries on a machine that should have a standby and answer commits without it."""
-        return len([one for one in self.on(machine) if one.is_alone])
+        return len([member for member in self.on(machine) if member.is_alone])

@@ -41,7 +41,9 @@ class RdsCell:
         self.config = config
         oss = context.find(OssCell)
         members = {
-            one.name: one.settings for database in config.databases for one in instances_of(database, config.databases)
+            instance.name: instance.settings
+            for database in config.databases
+            for instance in instances_of(database, config.databases)
         }
         #: What runs in the instances of all databases.
         self.program = DatabaseProgram(members, None if oss is None else BackupStore(partial(self._objects_of, oss)))

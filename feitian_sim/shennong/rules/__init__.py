@@ -65,7 +65,7 @@ def rules_in_force(
     """The rules of a scenario that belong to ``rule_set`` or to no set; ``own`` gives an object of the user's class at a
     key (``CellContext.policy``)."""
     return [
-        one if isinstance(one, Rule) else own(f"{key}[{place}]")
-        for place, one in enumerate(configured)
-        if one.rule_set in (None, rule_set)
+        rule if isinstance(rule, Rule) else own(f"{key}[{place}]")
+        for place, rule in enumerate(configured)
+        if rule.rule_set in (None, rule_set)
     ]

@@ -111,7 +111,7 @@ class LockClients:
 
     def check(self) -> list[str]:
         """See :class:`RunningLoad`: the resources accepted tokens in ascending order only."""
-        wrong = [one for one in self._resources if one.accepted != sorted(one.accepted)]
+        wrong = [resource for resource in self._resources if resource.accepted != sorted(resource.accepted)]
         return [f"load {self.name}: a guarded resource took work under an old token"] if wrong else []
 
 

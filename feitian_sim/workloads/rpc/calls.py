@@ -207,7 +207,7 @@ class RpcProcesses:
     def _drawn(self, number: int) -> list[int]:
         """The numbers of the servers that a caller calls: drawn without repetition, none on its own machine."""
         here = self._caller_places[number]
-        others = [one for one, machine in enumerate(self._server_places) if machine is not here]
+        others = [server_number for server_number, machine in enumerate(self._server_places) if machine is not here]
         if not others:
             raise ScenarioError(f"load {self.name!r}: the caller on {here.name} finds no server on another machine")
         stream = self._context.stream(self.name, f"caller-{number}", "servers")
@@ -222,7 +222,7 @@ class RpcProcesses:
     def _targets_of(self, number: int) -> Sequence[str]:
         if self.config.discovery is not None:
             return (f"nuwa://cell/{self.config.discovery.service}",)
-        return tuple(self._servers[one].address for one in self._drawn(number))
+        return tuple(self._servers[server_number].address for server_number in self._drawn(number))
 
     def start(self) -> None:
         """See :class:`RunningLoad`."""

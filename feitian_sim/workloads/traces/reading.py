@@ -153,7 +153,7 @@ def read_requests(
     account = TraceAccount(keep_going)
     found, start_ns = _selected(INSTANCE_FORMATS[format_name].read, [path], selection or Selection(), account)
     account.instances = len(found)
-    return InstanceReading(tuple(replace(one, arrive_ns=one.arrive_ns - start_ns) for one in found), account)
+    return InstanceReading(tuple(replace(request, arrive_ns=request.arrive_ns - start_ns) for request in found), account)
 
 
 def _selected(

@@ -49,12 +49,12 @@ def _job(path: Path, document: Any, account: TraceAccount) -> TraceJob:
     if not tasks:
         raise BadDocumentError("workflow.specification.tasks is empty")
     sizes = {
-        member(one, "id", str, "a file"): round(number(one, "sizeInBytes", f"file {one.get('id')}"))
-        for one in member(specification, "files", list, "workflow.specification", [])
+        member(entry, "id", str, "a file"): round(number(entry, "sizeInBytes", f"file {entry.get('id')}"))
+        for entry in member(specification, "files", list, "workflow.specification", [])
     }
     executed = {
-        member(one, "id", str, "a task of workflow.execution"): one
-        for one in workflow.get("execution", {}).get("tasks", [])
+        member(entry, "id", str, "a task of workflow.execution"): entry
+        for entry in workflow.get("execution", {}).get("tasks", [])
     }
     positions = {member(task, "id", str, f"tasks[{index}]"): index for index, task in enumerate(tasks)}
     if len(positions) < len(tasks):
@@ -90,7 +90,7 @@ def _task(
         cpu_millicores=max(1, round(number(run, "coreCount", where, 1) * 1000)),
         memory_bytes=round(number(run, "memoryInBytes", where, 0)),
         parents=tuple(dict.fromkeys(positions[parent] for parent in parents)),
-        input_bytes=sum(sizes.get(one, 0) for one in read if one not in produced),
-        shuffle_bytes=sum(sizes.get(one, 0) for one in read if one in produced),
-        output_bytes=sum(sizes.get(one, 0) for one in member(task, "outputFiles", list, where, [])),
+        input_bytes=sum(sizes.get(file_id, 0) for file_id in read if file_id not in produced),
+        shuffle_bytes=sum(sizes.get(file_id, 0) for file_id in read if file_id in produced),
+        output_bytes=sum(sizes.get(file_id, 0) for file_id in member(task, "outputFiles", list, where, [])),
     )

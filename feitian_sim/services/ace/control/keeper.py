@@ -114,7 +114,7 @@ class Keeper:
 
     def has_version(self, version: str) -> bool:
         """Whether the application has this version."""
-        return any(one.version == version for one in self.config.versions)
+        return any(entry.version == version for entry in self.config.versions)
 
     def release(self, version: str, done: Callable[[], object]) -> None:
         """Release this version, at the developer's request."""
@@ -147,7 +147,7 @@ class Keeper:
     def reported(self, router: str, report: m.PoolReport) -> None:
         """A router reports load and health."""
         self._reports[router] = self._sim.now, report
-        versions = {one.address: one.version for one in self.record.instances}
+        versions = {instance.address: instance.version for instance in self.record.instances}
         for target in report.targets:
             answers = self._answers.setdefault(versions.get(target.address, ""), Answers())
             answers.requests += target.requests
@@ -170,16 +170,16 @@ class Keeper:
                 if target.is_healthy:
                     healthy[target.address] = healthy.get(target.address, 0) + 1
         now_ns = self._sim.now
-        for one in self.record.staying:
-            if heard and healthy.get(one.address, 0) == len(heard):
-                self._sick_ns.pop(one.name, None)
-                if one.name not in self._healthy_ns:
-                    self._healthy_ns[one.name] = now_ns
-                    if one.version == self.record.version:
+        for instance in self.record.staying:
+            if heard and healthy.get(instance.address, 0) == len(heard):
+                self._sick_ns.pop(instance.name, None)
+                if instance.name not in self._healthy_ns:
+                    self._healthy_ns[instance.name] = now_ns
+                    if instance.version == self.record.version:
                         self._progress_ns = now_ns
             else:
-                self._healthy_ns.pop(one.name, None)
-                self._sick_ns.setdefault(one.name, now_ns)
+                self._healthy_ns.pop(instance.name, None)
+                self._sick_ns.setdefault(instance.name, now_ns)
 
     # Decisions
 
@@ -192,7 +192,7 @@ class Keeper:
             for target in report.targets:
                 busy[target.address] = max(busy.get(target.address, 0.0), target.busy_ratio)
         load = Load(
-            serving=len([one for one in self.record.staying if one.name in self._healthy_ns]),
+            serving=len([instance for instance in self.record.staying if instance.name in self._healthy_ns]),
             busy=plain_sum(busy.values()),
             requests_per_s=plain_sum([report.requests_per_s for report in heard.values()]),
             in_flight=sum([report.in_flight for report in heard.values()]),
@@ -232,7 +232,7 @@ class Keeper:
 
     def _in_flight(self) -> dict[str, int]:
         """The number of requests in flight at each instance."""
-        names = {one.address: one.name for one in self.record.instances}
+        names = {instance.address: instance.name for instance in self.record.instances}
         found: dict[str, int] = {}
         for report in self._heard().values():
             for target in report.targets:
@@ -265,7 +265,7 @@ class Keeper:
     def _replace_sick(self) -> None:
         """Remove instances that have been unhealthy for too long, so that they are replaced."""
         until_ns = self._sim.now - self.config.rollout.healthy_within
-        staying = dict.fromkeys([one.name for one in self.record.staying])
+        staying = dict.fromkeys([instance.name for instance in self.record.staying])
         sick = [name for name, since_ns in self._sick_ns.items() if since_ns <= until_ns and name in staying]
         if sick:
             self._take_away(tuple(sick), "unhealthy")
@@ -280,18 +280,18 @@ class Keeper:
             self._healthy_ns.pop(name, None)
             self._sick_ns.pop(name, None)
         leave = [partial(self.fleet.leave, name) for name in names]
-        self._change(record, *[partial(self._sim.emit, one) for one in told], *leave)
+        self._change(record, *[partial(self._sim.emit, fact) for fact in told], *leave)
 
     def _order(self, count: int) -> None:
         record, now_ns = self.record, self._sim.now
         numbers = range(record.last + 1, record.last + 1 + count)
         new = [AppInstance(f"{record.name}-{number}", record.version, now_ns) for number in numbers]
         most = record.wanted + self.config.rollout.surge
-        self._sick_ns |= dict.fromkeys([one.name for one in new], now_ns)
+        self._sick_ns |= dict.fromkeys([instance.name for instance in new], now_ns)
         changed = replace(record, last=record.last + count, instances=(*record.instances, *new))
-        told = [InstanceOrdered(record.name, one.name, one.version, most) for one in new]
-        begin = [partial(self.fleet.begin, one) for one in new]
-        self._change(changed, *[partial(self._sim.emit, one) for one in told], *begin)
+        told = [InstanceOrdered(record.name, instance.name, instance.version, most) for instance in new]
+        begin = [partial(self.fleet.begin, instance) for instance in new]
+        self._change(changed, *[partial(self._sim.emit, fact) for fact in told], *begin)
 
     def made(self, name: str, then: Callable[[], object]) -> None:
         """Record that ECS has created an instance."""
@@ -299,7 +299,7 @@ class Keeper:
 
     def gone(self, name: str) -> None:
         """An instance is deleted."""
-        left = tuple([one for one in self.record.instances if one.name != name])
+        left = tuple([instance for instance in self.record.instances if instance.name != name])
         self._change(replace(self.record, instances=left))
 
     # For others
@@ -307,10 +307,10 @@ class Keeper:
     def sample(self) -> None:
         """Publish the states of the instances."""
         reported = {target.address for report in self._heard().values() for target in report.targets}
-        for version in dict.fromkeys([one.version for one in self.record.instances]):
-            there = [one for one in self.record.instances if one.version == version]
-            staying = [one for one in there if not one.is_leaving]
-            starting = len([one for one in staying if one.address not in reported])
-            healthy = len([one for one in staying if one.name in self._healthy_ns])
+        for version in dict.fromkeys([instance.version for instance in self.record.instances]):
+            there = [instance for instance in self.record.instances if instance.version == version]
+            staying = [instance for instance in there if not instance.is_leaving]
+            starting = len([instance for instance in staying if instance.address not in reported])
+            healthy = len([instance for instance in staying if instance.name in self._healthy_ns])
             unhealthy, leaving = len(staying) - starting - healthy, len(there) - len(staying)
             self._sim.emit(Sampled(self.record.name, version, starting, healthy, unhealthy, leaving))

@@ -47,15 +47,17 @@ class Application:
     @property
     def staying(self) -> list[AppInstance]:
         """The instances that are not being removed."""
-        return [one for one in self.instances if not one.is_leaving]
+        return [instance for instance in self.instances if not instance.is_leaving]
 
     def find(self, name: str) -> AppInstance | None:
         """An instance by its name."""
-        return next((one for one in self.instances if one.name == name), None)
+        return next((instance for instance in self.instances if instance.name == name), None)
 
     def with_instance(self, name: str, **changes: Any) -> Application:
         """The record with a changed instance."""
-        changed = tuple([replace(one, **changes) if one.name == name else one for one in self.instances])
+        changed = tuple(
+            [replace(instance, **changes) if instance.name == name else instance for instance in self.instances]
+        )
         return replace(self, instances=changed)
 
 
@@ -65,13 +67,13 @@ _values = attrgetter(*[field.name for field in fields(AppInstance)])
 
 def packed(application: Application) -> bytes:
     """A record as the content of a file."""
-    one = application
-    row = one.name, one.version, one.good, one.wanted, one.released_ns, one.last
-    made: bytes = _pack((*row, [_values(instance) for instance in one.instances]))
+    app = application
+    row = app.name, app.version, app.good, app.wanted, app.released_ns, app.last
+    made: bytes = _pack((*row, [_values(instance) for instance in app.instances]))
     return made
 
 
 def unpacked(content: bytes) -> Application:
     """The record in the content of a file."""
     row = msgpack.unpackb(content)
-    return replace(Application(*row[:-1]), instances=tuple([AppInstance(*one) for one in row[-1]]))
+    return replace(Application(*row[:-1]), instances=tuple([AppInstance(*values) for values in row[-1]]))

@@ -31,29 +31,31 @@ def next_step(
     ``available``: names of the instances that have been healthy for a while; ``in_flight``: the requests of each.
     """
     staying, wanted = application.staying, application.wanted
-    new = [one for one in staying if one.version == application.version]
-    old = [one for one in staying if one.version != application.version]
+    new = [instance for instance in staying if instance.version == application.version]
+    old = [instance for instance in staying if instance.version != application.version]
     orders = max(0, min(wanted - len(new), wanted + surge - len(staying)))
-    missing = [one.name for one in new if one.name not in available]
+    missing = [instance.name for instance in new if instance.name not in available]
     # Unavailable old instances leave first, as long as enough others remain that serve or will serve.
-    leaving = [one.name for one in old if one.name not in available][: max(0, len(staying) - wanted - len(missing))]
-    spare = len([one for one in staying if one.name in available]) - wanted
+    leaving = [instance.name for instance in old if instance.name not in available][
+        : max(0, len(staying) - wanted - len(missing))
+    ]
+    spare = len([instance for instance in staying if instance.name in available]) - wanted
     if spare > 0:
-        leaving += _least_busy([one for one in old if one.name in available], in_flight)[:spare]
+        leaving += _least_busy([instance for instance in old if instance.name in available], in_flight)[:spare]
     too_many = len(new) - wanted
     if too_many > 0:
-        serving = [one for one in new if one.name in available]
+        serving = [instance for instance in new if instance.name in available]
         leaving += (missing[::-1] + _least_busy(serving, in_flight))[:too_many]
     return Step(orders, tuple(leaving)) if orders or leaving else None
 
 
 def _least_busy(instances: Collection[AppInstance], in_flight: Mapping[str, int]) -> list[str]:
     """Names of instances, those with the fewest requests first."""
-    return sorted([one.name for one in instances], key=lambda name: in_flight.get(name, 0))
+    return sorted([instance.name for instance in instances], key=lambda name: in_flight.get(name, 0))
 
 
 def is_complete(application: Application, available: Collection[str]) -> bool:
     """Whether all instances have the released version, and the desired number is available."""
     staying = application.staying
-    is_new = all(one.version == application.version for one in staying)
-    return is_new and len([one for one in staying if one.name in available]) >= application.wanted
+    is_new = all(instance.version == application.version for instance in staying)
+    return is_new and len([instance for instance in staying if instance.name in available]) >= application.wanted

@@ -30,7 +30,10 @@ class AceTenant(Tenant):
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
         self._cell = context.cell(AceCell)
-        application = next((one for one in self._cell.config.applications if not (one.releases or one.writing)), None)
+        application = next(
+            (candidate for candidate in self._cell.config.applications if not (candidate.releases or candidate.writing)),
+            None,
+        )
         if application is None:
             raise ScenarioError(f"load {name}: add an application to ace that has no releases and no page that writes")
         self._application, self._page = application, next(iter(application.pages))
@@ -64,10 +67,14 @@ class AceTenant(Tenant):
             wrong("release a missing version", _NOT_FOUND, ask, user, replace(release, version="missing")),
             wrong("release without the right", _DENIED, ask, self._operator, release),
         )
-        for one in self._cell.config.applications:
-            if not any(version.errors for version in one.versions):
+        for application in self._cell.config.applications:
+            if not any(version.errors for version in application.versions):
                 yield wrong(
-                    f"visit a missing page of {one.name}", _NOT_FOUND, ask, user, self._visit(one.name, "missing")
+                    f"visit a missing page of {application.name}",
+                    _NOT_FOUND,
+                    ask,
+                    user,
+                    self._visit(application.name, "missing"),
                 )
         if versions[0].errors == 1:
             yield wrong("visit a page that fails", str(errors.PAGE_FAILED), ask, user, self._visit(name, self._page))

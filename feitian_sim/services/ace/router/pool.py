@@ -186,14 +186,14 @@ class Pool:
             if sticky is not None and sticky.health.is_healthy and sticky not in tried:
                 # If the sticky instance is busy, wait for it.
                 return sticky if sticky.in_flight < threads else None
-        free = [one for one in self._targets.values() if one.health.is_healthy and one.in_flight < threads]
+        free = [target for target in self._targets.values() if target.health.is_healthy and target.in_flight < threads]
         if tried:
-            free = [one for one in free if one not in tried] or free
+            free = [target for target in free if target not in tried] or free
         if not free:
             return None
         if self._routing.balance == "least-outstanding":
-            least = min([one.in_flight for one in free])
-            free = [one for one in free if one.in_flight == least]
+            least = min([target.in_flight for target in free])
+            free = [target for target in free if target.in_flight == least]
         self._turn += 1
         return free[self._turn % len(free)]
 

@@ -71,15 +71,15 @@ class Router:
         self._is_reporting = self._has_news = False
         self._answered = self._failed = 0
         self.pools = {
-            one.name: Pool(
+            application.name: Pool(
                 process.owner,
                 process.endpoint,
-                one,
-                self._cores[one.name],
+                application,
+                self._cores[application.name],
                 self._report,
-                partial(self._serves, one.name),
+                partial(self._serves, application.name),
             )
-            for one in self._applications
+            for application in self._applications
         }
         for name, pool in self.pools.items():
             self._resolver.follow(pool_of(name), pool.listed, process.owner)

@@ -160,7 +160,7 @@ class EcsHost:
         # Commands that arrive before the reply were issued without knowledge of this message.
         self._session = 0
         self._told = self.held
-        running = tuple([(one.id, one.boot, one.is_up) for one in self.guests.values()])
+        running = tuple([(guest.id, guest.boot, guest.is_up) for guest in self.guests.values()])
         return m.HelloHost(self.machine.name, self._incarnation, self._sim.now, *self._told, running)
 
     def registered(self, reply: m.Welcome) -> int:
@@ -524,7 +524,7 @@ class EcsHost:
     def _found(self, record: Disk) -> tuple[Guest, LayeredDisk] | None:
         """The guest on this host that has the disk attached, and the disk; None if there is none."""
         disks = ((guest, disk) for guest in self.guests.values() for disk in guest.disks.values())
-        return next((one for one in disks if one[1].record.id == record.id), None)
+        return next((pair for pair in disks if pair[1].record.id == record.id), None)
 
     def _copy(self, call: IncomingCall) -> None:
         order: m.CopyDisk = call.message
@@ -551,7 +551,7 @@ class EcsHost:
         if guest is None or guest.boot != order.boot:
             call.fail(f"{order.instance} does not run here")
             return
-        disk = next((one for one in guest.disks.values() if one.record.id == order.disk.id), None)
+        disk = next((attached for attached in guest.disks.values() if attached.record.id == order.disk.id), None)
         if disk is None:
             call.reply(m.Done())
         else:

@@ -68,61 +68,67 @@ class VirtualCores:
 
     def compute(self, duration_ns: int, then: Callable[..., object], args: tuple[Any, ...]) -> None:
         """Compute as soon as a vCPU is free, then call ``then``."""
-        one = _Computation(duration_ns, then, args)
+        computation = _Computation(duration_ns, then, args)
         if len(self._under_way) >= self.count:
-            self._waiting.append(one)
+            self._waiting.append(computation)
             return
         before = self.wanted
-        self._under_way[one] = None
+        self._under_way[computation] = None
         self._changed(before)
-        if self.cores is not None and not one.parts:
-            self._go(one)
+        if self.cores is not None and not computation.parts:
+            self._go(computation)
 
-    def _go(self, one: _Computation) -> None:
+    def _go(self, computation: _Computation) -> None:
         assert self.cores is not None, "a paused instance does not compute"
         sim = self.cores.sim
-        one.speed, one.since_ns, one.parts = self.share * self.cores.speed, sim.now, one.parts + 1
-        if one.speed:
-            takes_ns = one.left_ns if one.speed == 1.0 else int(one.left_ns / one.speed)
-            sim.call_later(takes_ns, self._over, one, one.parts)
+        computation.speed, computation.since_ns, computation.parts = (
+            self.share * self.cores.speed,
+            sim.now,
+            computation.parts + 1,
+        )
+        if computation.speed:
+            takes_ns = computation.left_ns if computation.speed == 1.0 else int(computation.left_ns / computation.speed)
+            sim.call_later(takes_ns, self._over, computation, computation.parts)
         # Otherwise the host has no cores: the computation waits until it gets some.
 
-    def _settle(self, one: _Computation) -> None:
+    def _settle(self, computation: _Computation) -> None:
         """Count what was computed since the last change of speed."""
         assert self.cores is not None, "a paused instance does not compute"
-        done_ns = self.cores.sim.now - one.since_ns
-        one.left_ns = max(0, one.left_ns - (done_ns if one.speed == 1.0 else int(done_ns * one.speed)))
-        one.parts += 1
+        done_ns = self.cores.sim.now - computation.since_ns
+        computation.left_ns = max(
+            0, computation.left_ns - (done_ns if computation.speed == 1.0 else int(done_ns * computation.speed))
+        )
+        computation.parts += 1
 
-    def _over(self, one: _Computation, parts: int) -> None:
-        if parts != one.parts or not self.owner.alive:
+    def _over(self, computation: _Computation, parts: int) -> None:
+        if parts != computation.parts or not self.owner.alive:
             return
         before = self.wanted
-        del self._under_way[one]
+        del self._under_way[computation]
         if self._waiting:
             following = self._waiting.popleft()
             self._under_way[following] = None
             self._go(following)
         self._changed(before)
-        self.owner.run(one.then, *one.args)
+        self.owner.run(computation.then, *computation.args)
 
     def pace_changed(self) -> None:
         """Reschedule the running computations at the new speed."""
-        for one in self._under_way:
-            self._settle(one)
-            self._go(one)
+        for computation in self._under_way:
+            self._settle(computation)
+            self._go(computation)
 
     def pause(self) -> None:
         """Stop computing, until :meth:`SharedCores.join`."""
         if self.cores is not None:
-            for one in self._under_way:
-                self._settle(one)
+            for computation in self._under_way:
+                self._settle(computation)
             self.cores.leave(self)
 
     def go_on(self) -> None:
         """Resume computing on the host that it has joined."""
-        for one in self._under_way:
-            self._go(one)
+        for computation in self._under_way:
+            self._go(computation)
 
 
 class SharedCores:
@@ -160,22 +166,22 @@ class SharedCores:
         speed = 1.0 / self._machine.cpu.pace_of(None)
         if speed != self.speed:
             self.speed = speed
-            for one in self._members:
-                one.pace_changed()
+            for member in self._members:
+                member.pace_changed()
 
-    def join(self, one: VirtualCores) -> None:
+    def join(self, member: VirtualCores) -> None:
         """Add an instance's vCPUs to this host."""
-        self._members[one] = None
-        one.cores, one.share = self, 1.0
-        one.go_on()
-        self.wants(one.wanted)
+        self._members[member] = None
+        member.cores, member.share = self, 1.0
+        member.go_on()
+        self.wants(member.wanted)
 
-    def leave(self, one: VirtualCores) -> None:
+    def leave(self, member: VirtualCores) -> None:
         """Remove an instance's vCPUs from this host."""
-        if one in self._members:
-            del self._members[one]
-            one.cores = None
-            self.wants(-one.wanted)
+        if member in self._members:
+            del self._members[member]
+            member.cores = None
+            self.wants(-member.wanted)
 
     def wants(self, more: int) -> None:
         """Change the demand by ``more`` millicores, which may be negative."""
@@ -197,13 +203,13 @@ class SharedCores:
 
     def _share(self) -> None:
         """Divide the cores by weighted max-min fairness."""
-        busy = [one for one in self._members if one.wanted]
-        left, weight = float(self._there), sum([one.count for one in busy])
+        busy = [member for member in self._members if member.wanted]
+        left, weight = float(self._there), sum([member.count for member in busy])
         # Lowest demand per weight first: the unused share goes to the others.
-        for one in sorted(busy, key=lambda one: one.wanted / one.count):
-            got = min(float(one.wanted), left * one.count / weight)
-            left, weight = left - got, weight - one.count
-            share = got / one.wanted
-            if share != one.share:
-                one.share = share
-                one.pace_changed()
+        for member in sorted(busy, key=lambda member: member.wanted / member.count):
+            got = min(float(member.wanted), left * member.count / weight)
+            left, weight = left - got, weight - member.count
+            share = got / member.wanted
+            if share != member.share:
+                member.share = share
+                member.pace_changed()

@@ -146,7 +146,7 @@ class ThinFile:
         elif operations:
             running = [self._sim.process(_caught(operation)) for operation in operations]
             yield self._sim.all_of(running)
-            for failure in [one.value for one in running if one.value is not None]:
+            for failure in [process.value for process in running if process.value is not None]:
                 raise failure
 
     def written(self) -> Generator[Any, Any, list[int]]:

@@ -125,7 +125,7 @@ class InstanceUsers:
         elif change == "disk" and disks:
             disk = disks.pop(0)
             yield from client.detach(disk)
-            heir = next((one for one in self._disks if one != name), name)
+            heir = next((other for other in self._disks if other != name), name)
             yield from self._attach(disk, heir, self._disks[heir])
         elif change == "disk":
             disk = self._free.pop(0) if self._free else (yield from client.create_disk(_GIB))

@@ -31,7 +31,7 @@ class EcsTenant(Tenant):
         self._ask = cell.client_of(self.endpoint(name), name, name=name).ask
         self._operator = cell.client_of(self.operator_endpoint(), name, name=f"{name}-operator")
         flavours = cell.config.flavours
-        self._smallest = min(flavours, key=lambda one: (flavours[one].cores, flavours[one].memory))
+        self._smallest = min(flavours, key=lambda flavour: (flavours[flavour].cores, flavours[flavour].memory))
         # Idempotency tokens of the fixture: the same in every attempt.
         self._tokens = [self.new_name() for _ in range(3)]
         # The hosts on which each instance was ever placed.
@@ -65,8 +65,10 @@ class EcsTenant(Tenant):
         states: list[object] = []
         for name in (self._running, self._stopped, self._disk, self._system_disk):
             described: m.Described = yield from self._ask(m.Describe(self.name, name))
-            one = described.found
-            states.append((one.goal, one.flavour, len(one.disks)) if isinstance(one, Instance) else described.state)
+            found = described.found
+            states.append(
+                (found.goal, found.flavour, len(found.disks)) if isinstance(found, Instance) else described.state
+            )
         return str(states)
 
     def requests(self) -> Iterator[WrongRequest]:

@@ -151,7 +151,7 @@ class Controller:
 
     def host_lost(self, host: Host) -> None:
         """Handle a dead host: restart its instances elsewhere."""
-        here = [one for one in map(self.instances.__getitem__, host.instances) if one.host == host.name]
+        here = [placed for placed in map(self.instances.__getitem__, host.instances) if placed.host == host.name]
         self._sim.emit(facts.HostLost(host.name, len(here)))
         for instance in here:
             self._ended(instance, "host-lost")
@@ -180,7 +180,9 @@ class Controller:
     def waiting(self) -> int:
         """Number of pending instances: they should run, but no host has room."""
         found = [self.instances.get(name) for name in self._homeless]
-        return len([one for one in found if one is not None and one.goal == "running" and not one.host])
+        return len(
+            [instance for instance in found if instance is not None and instance.goal == "running" and not instance.host]
+        )
 
     def _replace(self, instance: Instance, then: Callable[[], object] | None = None, **changes: Any) -> Instance:
         """Update the current record of an instance."""

@@ -134,7 +134,7 @@ class DiskRequests:
         if not device:
             self.free(disk.user, disk.id)
             used = dict(instance.disks)
-            device = next((one for one in DATA_DEVICES if one not in used), "")
+            device = next((candidate for candidate in DATA_DEVICES if candidate not in used), "")
             if not device:
                 raise EcsError(errors.PARAMETER, f"{instance.id} has as many disks as it may")
             changes = replace(instance, disks=(*instance.disks, (device, disk.id))), replace(disk, instance=instance.id)
@@ -153,7 +153,7 @@ class DiskRequests:
             self._leaving.pop(disk.id, None)
             now, changes = self._controller.instances.get(instance.id), list[Change]()
             if now is not None and (device, disk.id) in now.disks:
-                left = tuple([one for one in now.disks if one[0] != device])
+                left = tuple([attached for attached in now.disks if attached[0] != device])
                 changes = [replace(now, disks=left), replace(self._disks[disk.id], instance="")]
             self._log.write(changes, lambda: call.reply(m.Done()))
 
@@ -178,8 +178,8 @@ class DiskRequests:
     def _delete(self, paths: Iterable[str]) -> Steps:
         """Delete files that no record names any more."""
         for path in paths:
-            named = any(path in (*one.layers, *one.files) for one in self._disks.values())
-            if named or "/images/" in path or any(path in one.layers for one in self._snapshots.values()):
+            named = any(path in (*disk.layers, *disk.files) for disk in self._disks.values())
+            if named or "/images/" in path or any(path in snapshot.layers for snapshot in self._snapshots.values()):
                 continue
             try:
                 yield from ThinFile.delete(self._pangu, path) if path.endswith("/") else self._pangu.delete(path)

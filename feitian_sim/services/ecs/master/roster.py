@@ -178,7 +178,7 @@ class Roster:
         """Free the allocation of an instance on a host."""
         row = self._row(name)
         self._count(instance, -1)
-        for placed in [one for one in self._placed.get(instance, ()) if one.host == row]:
+        for placed in [allocation for allocation in self._placed.get(instance, ()) if allocation.host == row]:
             self._placed[instance].remove(placed)
             self._placer.free(placed)
         if not self._placed.get(instance):

@@ -109,9 +109,9 @@ class EcsMaster(ElectedServer[Term]):
     def _tell_recorded(self, records: Sequence[Change]) -> None:
         """Emit the instance records of the log, for checkers."""
         if self._sim.facts.wants(InstanceRecorded):
-            for one in records:
-                if isinstance(one, Instance):
-                    self._sim.emit(InstanceRecorded(one.id, one.boot, one.host))
+            for change in records:
+                if isinstance(change, Instance):
+                    self._sim.emit(InstanceRecorded(change.id, change.boot, change.host))
 
     def _lost(self, epoch: int) -> None:
         """The log cannot be written any more: another master has it, or Pangu does not answer."""

@@ -99,7 +99,7 @@ class QueryClients:
         for name in self.config.only:
             if name not in names:
                 raise ScenarioError(f"load {self.name}: {file} has no statement {name} (it has {', '.join(names)})")
-        wanted = [one for one in found if not self.config.only or one[0] in self.config.only]
+        wanted = [statement for statement in found if not self.config.only or statement[0] in self.config.only]
         if not wanted:
             raise ScenarioError(f"load {self.name}: {file} has no statement")
         return wanted

@@ -71,9 +71,14 @@ def equal_pairs(conditions: Iterable[Expr], lefts: Collection[str], rights: Coll
     pairs = []
     for condition in conditions:
         if isinstance(condition, exp.EQ | exp.NullSafeEQ) and not has_query(condition):
-            one, two = condition.this.unnest(), condition.expression.unnest()
+            first, two = condition.this.unnest(), condition.expression.unnest()
             if within(two, lefts):
-                one, two = two, one
-            if within(one, lefts) and within(two, rights) and family(one) is not None and family(one) == family(two):
-                pairs.append((one, two))
+                first, two = two, first
+            if (
+                within(first, lefts)
+                and within(two, rights)
+                and family(first) is not None
+                and family(first) == family(two)
+            ):
+                pairs.append((first, two))
     return pairs

@@ -506,7 +506,7 @@ def _top_queries(expression: Expr) -> list[exp.Query]:
 def _same_kinds(query: exp.SetOperation) -> bool:
     """Whether equal rows of both sides have equal keys."""
     pairs = zip(query.left.selects, query.right.selects, strict=True)
-    return all(family(one) is not None and family(one) == family(two) for one, two in pairs)
+    return all(family(left) is not None and family(left) == family(two) for left, two in pairs)
 
 
 def _bare(expression: Expr) -> Expr:

@@ -86,8 +86,8 @@ def _selectivity_of_values(condition: Expr, statistics: Statistics) -> float:
         case exp.And():
             return selectivity(condition.this, statistics) * selectivity(condition.expression, statistics)
         case exp.Or():
-            one, two = selectivity(condition.this, statistics), selectivity(condition.expression, statistics)
-            return one + two - one * two
+            first, two = selectivity(condition.this, statistics), selectivity(condition.expression, statistics)
+            return first + two - first * two
         case exp.Not():
             return 1 - _selectivity_of_values(condition.this.unnest(), statistics)
         case exp.EQ():
@@ -313,17 +313,17 @@ def _key_count(rows: Rows, key: Expr) -> float:
 
 def _inner_count(left: Rows, right: Rows, pairs: Pairs, on: list[Expr]) -> float:
     statistics = {**left.statistics, **right.statistics}
-    others = [c for c in on if not any(one in (c.this, c.expression) for one, _ in pairs)]
+    others = [c for c in on if not any(left_key in (c.this, c.expression) for left_key, _ in pairs)]
     count = left.count * right.count * prod(selectivity(c, statistics) for c in others)
-    for one, two in pairs:
-        count /= max(_key_count(left, one), _key_count(right, two))
+    for left_key, two in pairs:
+        count /= max(_key_count(left, left_key), _key_count(right, two))
     return count * _not_null([key for pair in null_rejecting(pairs, on) for key in pair], statistics)
 
 
 def _unmatched_count(rows: Rows, other: Rows, pairs: Pairs, on: list[Expr], inner_count: float) -> float:
     """The rows of one side of a join that find no match: their key is NULL, or the other side has fewer keys."""
     own = [pair if within(pair[0], rows.tables) else pair[::-1] for pair in pairs]
-    matched = prod(min(1.0, _key_count(other, two) / _key_count(rows, one)) for one, two in own)
+    matched = prod(min(1.0, _key_count(other, two) / _key_count(rows, own_key)) for own_key, two in own)
     matched *= _not_null([key for pair in null_rejecting(pairs, on) for key in pair], rows.statistics)
     return rows.count - min(inner_count, rows.count * matched)
 

@@ -199,8 +199,8 @@ def _average(node: exp.Avg) -> Expr:
 
 def _binary(node: Any) -> Expr:
     """Implicit casts: a text combined with a number becomes a DOUBLE; with a date, a date."""
-    one, two = node.this, node.expression
-    for mine, other, name in ((one, two, "this"), (two, one, "expression")):
+    first, two = node.this, node.expression
+    for mine, other, name in ((first, two, "this"), (two, first, "expression")):
         if family(mine) != "text":
             continue
         if family(other) == "number" or (isinstance(node, COMPUTED) and family(other) == "text"):
@@ -293,9 +293,9 @@ def _dateadd(node: Expr, date: Expr, number: Expr, unit: Expr | None = None) -> 
     return _as(kind, moved)
 
 
-def _datediff(node: Expr, one: Expr, two: Expr, unit: Expr | None = None) -> Expr:
+def _datediff(node: Expr, first: Expr, two: Expr, unit: Expr | None = None) -> Expr:
     part = _part(unit) if unit is not None else "day"
-    return call("DATE_DIFF", exp.Literal.string(part), _time(two), _time(one), kind=exp.DType.BIGINT)
+    return call("DATE_DIFF", exp.Literal.string(part), _time(two), _time(first), kind=exp.DType.BIGINT)
 
 
 def _datetrunc(node: Expr, date: Expr, unit: Expr) -> Expr:
@@ -356,8 +356,11 @@ def _lateral(node: exp.Lateral) -> Expr:
     source = function.this
     values: list[Expr]
     if isinstance(function, exp.Posexplode):
-        one = exp.Literal.number(1)
-        values = [exp.Sub(this=call("GENERATE_SUBSCRIPTS", source, one), expression=one.copy()), call("UNNEST", source)]
+        literal_one = exp.Literal.number(1)
+        values = [
+            exp.Sub(this=call("GENERATE_SUBSCRIPTS", source, literal_one), expression=literal_one.copy()),
+            call("UNNEST", source),
+        ]
     elif source.is_type(exp.DType.MAP):
         values = [call("UNNEST", call("MAP_KEYS", source)), call("UNNEST", call("MAP_VALUES", source))]
     else:

@@ -78,7 +78,7 @@ class Joiner:
         """
         if aligned := pairs_in_place(rows, pairs):
             return rows, aligned
-        return self.writer.cut(rows, later, by=[one for one, _ in pairs]), pairs
+        return self.writer.cut(rows, later, by=[left_key for left_key, _ in pairs]), pairs
 
     def _attached(self, left: Rows, right: Rows, kind: str, on: list[Expr], later: Sequence[Expr], count: float) -> Rows:
         """Both sides joined in one stage."""
@@ -96,14 +96,14 @@ class Joiner:
         if kind == "FULL" and not spread.single:
             spread = UNKNOWN
         elif kind == "INNER" and spread.keys:
-            equal = [(left.place(one), right.place(two)) for one, two in pairs]
+            equal = [(left.place(left_key), right.place(two)) for left_key, two in pairs]
             # The instance that received the NULL keys finds no match for them, and only keys that both sides have remain.
-            strict = [left.place(one) for one, _ in null_rejecting(pairs, on)]
+            strict = [left.place(left_key) for left_key, _ in null_rejecting(pairs, on)]
             matched = [index for index, key in enumerate(spread.keys) if any(place in key for place in strict)]
             sides = [skew] if not right.skew or len(right.spread.keys) != len(spread.keys) else [skew, right.skew]
             kept = [[entry for entry in side if all(entry.origin[index] != NULL for index in matched)] for side in sides]
             skew = normalised(min(kept, key=lambda side: plain_sum(entry.keys for entry in side)))
-            spread = Spread(keys=tuple(key | {two for one, two in equal if one in key} for key in spread.keys))
+            spread = Spread(keys=tuple(key | {two for left_key, two in equal if left_key in key} for key in spread.keys))
         return replace(
             left,
             inputs=(*left.inputs, *(i for i in right.inputs if i not in left.inputs)),

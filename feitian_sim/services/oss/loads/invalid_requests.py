@@ -71,9 +71,9 @@ class OssTenant(Tenant):
         listed = yield from client.list_versions(bucket)
         parts = yield from client.list_parts(bucket, _UPLOADED, self._upload)
         got = yield from client.get(bucket, _THERE)
-        versioning = [one.versioning for one in buckets if one.name == bucket]
-        versions = [(one.key, one.version, one.etag) for one in listed.objects]
-        return str((versioning, versions, [(one.number, one.etag) for one in parts], got.content))
+        versioning = [info.versioning for info in buckets if info.name == bucket]
+        versions = [(info.key, info.version, info.etag) for info in listed.objects]
+        return str((versioning, versions, [(part.number, part.etag) for part in parts], got.content))
 
     def remove(self) -> Steps:
         """Delete all buckets, so that their space must be reclaimed."""

@@ -103,7 +103,7 @@ class ObjectHistory(HistoryOfSteps):
     def draw(self, client: int, number: int, op: str, key: str) -> str:
         """See :class:`HistoryClient`: the new content, or all objects that a list may show."""
         if op == "list":
-            return " ".join(self.config.key(one) for one in range(self.config.files))
+            return " ".join(self.config.key(index) for index in range(self.config.files))
         if op == "copy":
             return _COPIED
         return "" if op in (*_READS, "delete", "abort") else f"{client}.{number}"
@@ -149,7 +149,7 @@ class ObjectHistory(HistoryOfSteps):
         after = ""
         while True:
             listed = yield from client.list(self.name, after=after, most=self.config.page)
-            found += [f"{one.key}={self._values.get(one.etag, one.etag)}" for one in listed.objects]
+            found += [f"{info.key}={self._values.get(info.etag, info.etag)}" for info in listed.objects]
             after = listed.next
             if not after:
                 return " ".join(found)
@@ -202,11 +202,11 @@ def delete_all(sim: Simulation, client: ObjectClient, bucket: str, *, has_versio
     while True:
         try:
             if has_versions:
-                for one in (yield from client.list_versions(bucket)).objects:
-                    yield from client.delete(bucket, one.key, one.version)
+                for info in (yield from client.list_versions(bucket)).objects:
+                    yield from client.delete(bucket, info.key, info.version)
             else:
                 listed = yield from client.list(bucket)
-                yield from client.delete_many(bucket, [one.key for one in listed.objects])
+                yield from client.delete_many(bucket, [info.key for info in listed.objects])
             for upload in (yield from client.list_uploads(bucket)):
                 yield from client.abort_upload(bucket, upload.key, upload.upload)
             yield from client.delete_bucket(bucket)

@@ -108,7 +108,7 @@ class Mix:
     def draw(self, draws: Stream) -> ObjectRequest:
         """See :class:`RequestSource`."""
         place = draws.uniform() * self._ends[-1]
-        choice = next(one for one, end in zip(self._choices, self._ends, strict=True) if place < end)
+        choice = next(candidate for candidate, end in zip(self._choices, self._ends, strict=True) if place < end)
         bucket = choice.buckets[int(draws.uniform() * len(choice.buckets))]
         number = choice.objects[self._chooser.position(draws.uniform(), len(choice.objects))]
         uniform = draws.uniform()
@@ -224,7 +224,7 @@ class RequestLog:
         if not self.requests:
             why = "; ".join([f"{rows} rows: {reason}" for reason, rows in sorted(account.dropped.items())])
             raise ScenarioError(f"{path}: there are no requests for objects in it{f' ({why})' if why else ''}")
-        self.requests.sort(key=lambda one: one[0])
+        self.requests.sort(key=lambda entry: entry[0])
         first_ns = self.requests[0][0]
         self.requests = [(time_ns - first_ns, request) for time_ns, request in self.requests]
         self.buckets = (0,)

@@ -187,9 +187,11 @@ class YcsbLoad(PacedLoad, YcsbKeys):
 
 def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -> Iterator[tuple[str, str]]:
     """Why a load with these properties cannot use its table: the key of the load, and what is wrong."""
-    table = next((one for one in tables if one.name == load.table), None)
+    table = next((candidate for candidate in tables if candidate.name == load.table), None)
     if table is None or list(table.key.values()) != ["string"]:
-        fitting = ", ".join(one.name for one in tables if list(one.key.values()) == ["string"]) or "none"
+        fitting = (
+            ", ".join(candidate.name for candidate in tables if list(candidate.key.values()) == ["string"]) or "none"
+        )
         message = f"ots.tables has no table {load.table} whose key is one column of type string (such tables: {fitting})"
         yield "table", message
         return

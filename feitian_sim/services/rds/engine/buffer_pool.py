@@ -99,7 +99,7 @@ class BufferPool:
     def _make_room(self) -> Steps:
         """Evict the least recently used page, writing it first if it is dirty."""
         while len(self._pages) >= self._most:
-            page = next((one for number, one in self._pages.items() if number not in self._writing), None)
+            page = next((candidate for number, candidate in self._pages.items() if number not in self._writing), None)
             if page is None:
                 return
             if page.dirty_since:
@@ -127,7 +127,10 @@ class BufferPool:
 
     def write_dirty(self) -> Steps:
         """Make all changes durable that are in memory now: for a checkpoint."""
-        for page in sorted([one for one in self._pages.values() if one.dirty_since], key=lambda one: one.number):
+        for page in sorted(
+            [dirty_page for dirty_page in self._pages.values() if dirty_page.dirty_since],
+            key=lambda dirty_page: dirty_page.number,
+        ):
             if page.number in self._writing:
                 yield self._writing[page.number]
             if page.dirty_since:

@@ -12,13 +12,13 @@ from collections.abc import Sequence
 Epoch = tuple[int, int]
 
 
-def common_lsn(one: Sequence[Epoch], one_last: int, other: Sequence[Epoch], other_last: int) -> int:
+def common_lsn(epochs: Sequence[Epoch], one_last: int, other: Sequence[Epoch], other_last: int) -> int:
     """The last record that two logs, each with its epochs and its last record, have in common; 0 if there is none."""
     common = 0
-    for place, (mine, yours) in enumerate(zip(one, other, strict=False)):
+    for place, (mine, yours) in enumerate(zip(epochs, other, strict=False)):
         if mine != yours:
             break
-        common = min(_end(one, one_last, place), _end(other, other_last, place))
+        common = min(_end(epochs, one_last, place), _end(other, other_last, place))
     return common
 
 

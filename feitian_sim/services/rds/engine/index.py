@@ -117,6 +117,6 @@ def _next_begin(path: list[Page], key: Key) -> Key | None:
     return None
 
 
-def _do(page: Page, what: str, one: Any, two: Any, changes: list[Change]) -> None:
-    page.change(what, one, two)
-    changes.append((page.number, what, one, two))
+def _do(page: Page, what: str, first_arg: Any, two: Any, changes: list[Change]) -> None:
+    page.change(what, first_arg, two)
+    changes.append((page.number, what, first_arg, two))

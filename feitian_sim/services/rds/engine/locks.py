@@ -89,7 +89,7 @@ class RowLocks:
     def victim(self, holder: Holder) -> Holder | None:
         """The deadlock victim if this transaction is in a cycle: fewest rows written, then the youngest."""
         circle = self._circle(holder)
-        return min(circle, key=lambda one: (one.weight, -one.number)) if circle else None
+        return min(circle, key=lambda candidate: (candidate.weight, -candidate.number)) if circle else None
 
     def blockers(self, request: Request) -> Iterator[Holder]:
         """The transactions for which a request waits: conflicting holders, and conflicting requests before it."""
@@ -111,7 +111,7 @@ class RowLocks:
         while path:
             for holder in path[-1][1]:
                 if holder.number == start.number:
-                    return [one for one, _ in path]
+                    return [waiter for waiter, _ in path]
                 if holder.number not in seen:
                     seen[holder.number] = None
                     path.append((holder, self._waits_for(holder)))

@@ -50,23 +50,23 @@ class Page:
         place = bisect_left(self.keys, key)
         return self.values[place] if place < len(self.keys) and self.keys[place] == key else None
 
-    def change(self, what: str, one: Any, two: Any) -> None:
+    def change(self, what: str, first_arg: Any, two: Any) -> None:
         """Apply a change."""
         keys, values = self.keys, self.values
         if what == "make":
-            self.level = one
+            self.level = first_arg
             self.keys, self.values = [key for key, _ in two], [value for _, value in two]
             return
-        place = bisect_left(keys, one)
+        place = bisect_left(keys, first_arg)
         if what == "cut":
             del keys[place:], values[place:]
         elif what == "put":
-            if place < len(keys) and keys[place] == one:
+            if place < len(keys) and keys[place] == first_arg:
                 values[place] = two
             else:
-                keys.insert(place, one)
+                keys.insert(place, first_arg)
                 values.insert(place, two)
-        elif place < len(keys) and keys[place] == one:
+        elif place < len(keys) and keys[place] == first_arg:
             del keys[place], values[place]
 
     def image(self) -> bytes:

@@ -43,7 +43,7 @@ class Redo:
 def records_image(records: Iterable[Redo]) -> bytes:
     """Records as one run of bytes."""
     image: bytes = _pack(
-        [(one.lsn, one.epoch, one.time_ns, one.size_bytes, one.changes, one.after_lsn) for one in records]
+        [(redo.lsn, redo.epoch, redo.time_ns, redo.size_bytes, redo.changes, redo.after_lsn) for redo in records]
     )
     return image
 
@@ -71,7 +71,7 @@ def batch_blocks(batch: Sequence[Redo], position: int, seal: int) -> tuple[list[
 
 def blocks_of(batch: Iterable[Redo]) -> int:
     """How many blocks a batch takes."""
-    return max(1, -(-sum([one.size_bytes for one in batch]) // PAGE_BYTES))
+    return max(1, -(-sum([redo.size_bytes for redo in batch]) // PAGE_BYTES))
 
 
 class BatchReader:

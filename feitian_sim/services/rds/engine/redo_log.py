@@ -108,9 +108,9 @@ class RedoLog:
                 if batch:
                     self._batches.append((batch[0].lsn, self._position, self._seal))
                     self._position, self._seal = reader.position, reader.seal
-                    for one in batch:
-                        if one.lsn > self.last_lsn:
-                            self._note(one)
+                    for record in batch:
+                        if record.lsn > self.last_lsn:
+                            self._note(record)
             read += count
         self.durable_lsn = self.last_lsn
 
@@ -167,7 +167,7 @@ class RedoLog:
                 yield from self._file.write(self._first * PAGE_BYTES, (count - here) * PAGE_BYTES, blocks[here:])
             yield from self._file.flush()
             self._position, self._seal = self._position + count, seal
-            self._pending_blocks -= sum([blocks_of((one,)) for one in batch])
+            self._pending_blocks -= sum([blocks_of((record,)) for record in batch])
             self.flushes += 1
             self.flushed_records += len(batch)
             self.durable_lsn = batch[-1].lsn

@@ -108,7 +108,7 @@ class Storage:
             # First boot. The header records that the initial pages are on the disk.
             yield from self.pool.preload(self.layout.end)
             yield from self._write_header(place)
-        replayed = [one for one in self.log.tail if one.lsn > place.lsn]
+        replayed = [redo for redo in self.log.tail if redo.lsn > place.lsn]
         if not self.is_partial:
             for record in replayed:
                 yield from self.apply(record)
@@ -127,7 +127,7 @@ class Storage:
 
     def _write_header(self, place: LogPlace) -> Steps:
         self._headers += 1
-        epochs = tuple([tuple(one) for one in self.log.epochs])
+        epochs = tuple([tuple(epoch) for epoch in self.log.epochs])
         begin = (place.lsn, place.position, place.seal)
         block = sealed((self._headers, begin, self.end_page, epochs, self.consistent_lsn, self.is_partial))
         yield from self._log_disk.write(self._headers % _HEADERS * PAGE_BYTES, PAGE_BYTES, (block,))
@@ -179,7 +179,9 @@ class Storage:
 
     def commit(self, writes: Mapping[RowName, Row | None], epoch: int) -> Generator[Any, Any, Redo]:
         """Write rows, or delete those that are None, and append the record of it to the log."""
-        most_bytes = RECORD_BYTES + sum([_MOST_CHANGES_BYTES + self._indexes[one].table.row_bytes for one, _ in writes])
+        most_bytes = RECORD_BYTES + sum(
+            [_MOST_CHANGES_BYTES + self._indexes[table_name].table.row_bytes for table_name, _ in writes]
+        )
         if most_bytes > self._config.log // 4:
             raise RdsError(TRANSACTION_TOO_LARGE, f"{len(writes)} rows are too much for the redo log")
         yield from self.when_ready(partial(self._locate, writes))
@@ -237,12 +239,12 @@ class Storage:
             if number not in pages:
                 # A newly created page need not be read.
                 pages[number] = self.pool.resident(number) if what == "make" else self.pool.page(number)
-        for number, what, one, two in record.changes:
+        for number, what, first_arg, two in record.changes:
             page = pages[number]
             if page is None:
                 page = pages[number] = self.pool.add(number)
             if page.lsn < record.lsn:
-                page.change(what, one, two)
+                page.change(what, first_arg, two)
             self.end_page = max(self.end_page, number + 1)
         for page in pages.values():
             if page is not None and page.lsn < record.lsn:
@@ -262,7 +264,7 @@ class Storage:
         yield from self.pool.write_dirty()
         self.is_partial, self.consistent_lsn, self.end_page = False, consistent_lsn, end_page
         place = LogPlace(lsn, *self.log.end)
-        self.log.begin(place, [one for one in epochs if one[1] <= lsn])
+        self.log.begin(place, [epoch for epoch in epochs if epoch[1] <= lsn])
         self.applied_lsn = lsn
         yield from self._write_header(place)
 

@@ -90,7 +90,7 @@ class TableLayout:
 
     def page(self, number: int) -> Page:
         """A page in its initial state."""
-        level = next(one for one, first in enumerate(self._firsts) if first <= number)
+        level = next(height for height, first in enumerate(self._firsts) if first <= number)
         place, rows = number - self._firsts[level], self.table.rows
         if level:
             first = place * self._entries
@@ -99,12 +99,12 @@ class TableLayout:
             return Page(
                 number,
                 level,
-                [rows.key(one * rows_each) for one in below],
-                [self._firsts[level - 1] + one for one in below],
+                [rows.key(child * rows_each) for child in below],
+                [self._firsts[level - 1] + child for child in below],
             )
         first = place * self._rows_per_leaf
         here = range(first, min(first + self._rows_per_leaf, rows.count))
-        keys = [rows.key(one) for one in here]
+        keys = [rows.key(row_number) for row_number in here]
         return Page(number, 0, keys, [rows.row(key) for key in keys])
 
 

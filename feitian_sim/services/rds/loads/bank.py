@@ -88,21 +88,21 @@ class BankClients:
             op = "read" if draw < config.read else "transfer"
             if draw >= config.read + config.transfer:
                 op = "read-replica"
-            one, other = choice.integer(self._accounts), choice.integer(self._accounts - 1)
-            other += other >= one
+            source, other = choice.integer(self._accounts), choice.integer(self._accounts - 1)
+            other += other >= source
             amount = 1 + choice.integer(config.most)
-            argument = f"{one}>{other}:{amount}" if op == "transfer" else ""
+            argument = f"{source}>{other}:{amount}" if op == "transfer" else ""
             if self._sim.facts.wants(Invoked):
                 self._sim.emit(Invoked("rds", self.name, name, number, config.database, op, argument))
             self._begun += 1
             began_ns = self._sim.now
-            outcome, result = yield from self._do(client, op, one, other, amount)
+            outcome, result = yield from self._do(client, op, source, other, amount)
             self._ended += 1
             self._lasted_ns += self._sim.now - began_ns
             if self._sim.facts.wants(Returned):
                 self._sim.emit(Returned(self.name, name, number, outcome, result))
 
-    def _do(self, client: int, op: str, one: int, other: int, amount: int) -> Generator[Any, Any, tuple[str, str]]:
+    def _do(self, client: int, op: str, source: int, other: int, amount: int) -> Generator[Any, Any, tuple[str, str]]:
         """An operation: its outcome and its result."""
         database = self._clients[client]
 
@@ -110,10 +110,10 @@ class BankClients:
             return (yield from t.select_range(ACCOUNTS))
 
         def transfer(t: OpenTransaction) -> Steps:
-            row = yield from t.select(ACCOUNTS, (one,))
+            row = yield from t.select(ACCOUNTS, (source,))
             if row is None or row["balance"] < amount:
                 return False
-            yield from t.update(ACCOUNTS, (one,), {"balance": row["balance"] - amount})
+            yield from t.update(ACCOUNTS, (source,), {"balance": row["balance"] - amount})
             yield from t.update(ACCOUNTS, (other,), add={"balance": amount})
             return True
 

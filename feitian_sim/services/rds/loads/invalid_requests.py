@@ -31,7 +31,7 @@ class RdsTenant(Tenant):
     def __init__(self, context: LoadContext, name: str) -> None:
         super().__init__(context, name)
         self._cell = cell = context.cell(RdsCell)
-        database = next((one for one in cell.config.databases if one.tables), None)
+        database = next((candidate for candidate in cell.config.databases if candidate.tables), None)
         if database is None:
             raise ScenarioError(f"load {name}: a database of rds needs a table for it: add tables: [{{name: notes}}]")
         self._database, self._table = database, database.tables[0].name

@@ -30,7 +30,7 @@ _RANGE = 10
 
 def database_named(cell: RdsCell, load: str, name: str) -> DatabaseConfig:
     """The database that defines the named one's initial tables. Raises ScenarioError if the name is unknown."""
-    databases = {one.name: one for one in cell.config.databases}
+    databases = {database.name: database for database in cell.config.databases}
     if name not in databases:
         raise ScenarioError(f"load {load}: rds.databases has no {name} (databases: {', '.join(databases) or 'none'})")
     return origin_of(databases[name], databases.values())
