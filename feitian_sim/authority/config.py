@@ -20,45 +20,45 @@ class ZhongkuiConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="After so much silence another process of the authority is elected, in time units; default 6s. "
+        description="Session timeout after which another authority process is elected, in time units; default 6s. "
         "Source: as for Pangu's masters.",
     )
     lifetime: Duration = Field(
         default=written("7d"),
         gt=0,
-        description="How long a capability holds from its issue, in time units; default 7d. Source: HDFS' delegation "
+        description="Lifetime of a capability from its issue, in time units; default 7d. Source: HDFS' delegation "
         "tokens (dfs.namenode.delegation.token.max-lifetime).",
     )
     renew_before: Duration = Field(
         default=written("1d"),
         gt=0,
-        description="A process renews its capabilities so long before they end, in time units; default 1d. Source: the "
-        "renewal interval of HDFS' delegation tokens, so that an authority may be away for hours.",
+        description="A process renews its capabilities this long before they expire, in time units; default 1d. Source: the "
+        "renewal interval of HDFS' delegation tokens, so that an authority may be down for hours.",
     )
     overlap: Duration = Field(
         default=written("14d"),
         gt=0,
-        description="How long the signatures of a replaced key stay good, in time units; default 14d. Source: two "
+        description="How long the signatures of a replaced key stay valid, in time units; default 14d. Source: two "
         "lifetimes, so that every holder has renewed by then.",
     )
     skew: Duration = Field(
         default=written("5s"),
-        description="By how much clocks may differ without a capability being refused, in time units; default 5s. "
+        description="By how much clocks may differ without a capability being rejected, in time units; default 5s. "
         "Source: above what NTP keeps in a data centre; Kerberos allows 5 minutes.",
     )
     verify_cpu: Duration = Field(
         default=written("120us"),
-        description="Processor time to verify one signature, in time units; default 120us. Source: 273,364 cycles for "
+        description="CPU time to verify one signature, in time units; default 120us. Source: 273,364 cycles for "
         "one Ed25519 signature (Bernstein et al., CHES 2011, single verification) at 2.3 GHz.",
     )
     sign_cpu: Duration = Field(
         default=written("38us"),
-        description="Processor time to make one signature, in time units; default 38us. Source: 87,548 cycles (CHES "
+        description="CPU time to make one signature, in time units; default 38us. Source: 87,548 cycles (CHES "
         "2011) at 2.3 GHz.",
     )
     check_cpu: Duration = Field(
         default=written("1us"),
-        description="Processor time to look a known capability up and match its patterns, in time units; default 1us. "
+        description="CPU time to look up a cached capability and match its patterns, in time units; default 1us. "
         "Source: a hash look-up and a few string comparisons.",
     )
 

@@ -18,7 +18,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "zhongkui.denied_count",
         "",
-        "Calls and notes that servers refused, each with its reason in zhongkui.denied (zhongkui.totals).",
+        "Calls and notes that servers denied, each with its reason in zhongkui.denied (zhongkui.totals).",
         total(_TOTALS, "denied"),
         label="denied requests",
         category="failure",
@@ -34,7 +34,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "zhongkui.cpu_s",
         "s",
-        "Processor time that servers and callers spent on signatures and checks (zhongkui.totals).",
+        "CPU time that servers and callers spent on signatures and checks (zhongkui.totals).",
         total(_TOTALS, "cpu_s"),
         label="CPU time for authorisation",
         category="total",

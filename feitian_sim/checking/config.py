@@ -60,7 +60,7 @@ class LivenessConfig(StrictModel):
         default=None,
         gt=0,
         description="With elide: they are also elided before, except during a fault of messages and for this long before "
-        "and after it; default none. Source: `feitian check` writes three election time-outs.",
+        "and after it; default none. Source: `feitian check` writes three election timeouts.",
     )
 
 
@@ -70,7 +70,7 @@ class EndEarlyConfig(StrictModel):
     quiet: Duration = Field(
         gt=0,
         description="How long there must have been no election since the core was healed. Source: choose three election "
-        "time-outs of the scenario.",
+        "timeouts of the scenario.",
     )
     look_every: Duration = Field(
         default=written("50ms"), gt=0, description="Interval at which this is tested; default 50ms."
@@ -87,7 +87,7 @@ class CheckConfig(StrictModel):
     """How `feitian check` tests the scenario, and the invariants that hold in every run of it."""
 
     invariants: tuple[str, ...] | None = Field(
-        default=None, description="Ids of the invariants to judge: [NW1, NW6]. Default: all that apply."
+        default=None, description="Ids of the invariants to check: [NW1, NW6]. Default: all that apply."
     )
     profile: str = Field(
         default="swarm",
@@ -101,7 +101,7 @@ class CheckConfig(StrictModel):
         default=written("5s"),
         gt=0,
         description="Everything must work again within this time after the core is healed; default 5s. Source: chosen "
-        "longer than the sum of the scenario's longest time-outs: session, reconnection, election. See also "
+        "longer than the sum of the scenario's longest timeouts: session, reconnection, election. See also "
         "extend_converge.",
     )
     extend_converge: bool = Field(
@@ -132,7 +132,7 @@ class CheckConfig(StrictModel):
     )
     end_early: EndEarlyConfig | None = Field(
         default=None,
-        description="End a run early, once all invariants of the second phase have been judged. Default: never.",
+        description="End a run early, once all invariants of the second phase have been evaluated. Default: never.",
     )
 
     @model_validator(mode="before")

@@ -105,8 +105,8 @@ class Invariant:
             return self.remedy
         of = f" of {' or '.join(self.needs)}" if self.needs else ""
         if self.when == "liveness":
-            return f"work{of} must begin after check.faults_until + check.converge: add a load that starts then"
-        return f"more work{of} must happen within the run: it judges the facts {', '.join(self.hears())}"
+            return f"work{of} must start after check.faults_until + check.converge: add a load that starts then"
+        return f"more work{of} must happen within the run: it checks the facts {', '.join(self.hears())}"
 
     def at_end(self, now_ns: int) -> None:
         """Do the checks that are possible only at the end of the run."""

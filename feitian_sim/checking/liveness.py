@@ -92,7 +92,7 @@ class AnsweredAgain(Invariant):
             return
         self.evaluated += 1
         if not self._recoverable.why_not():
-            text = f"{asked.op} {asked.key} of {fact.client}, begun in a healthy core, ended as {fact.outcome}"
+            text = f"{asked.op} {asked.key} of {fact.client}, started in a healthy core, ended as {fact.outcome}"
             self.broken(now_ns, f"{text}: {fact.result}")
 
     def settled(self, now_ns: int) -> bool:

@@ -40,7 +40,7 @@ class TimeGoesOn(Invariant):
     def _stood(self, now_ns: int, fact: kernel_simulation.TimeStoodStill) -> None:
         # Enabled even if only other invariants are selected: the run could not reach them.
         self.is_judging = True
-        self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not go on")
+        self.broken(now_ns, f"{fact.events:,} events have run at this instant, and time does not advance")
 
     def at_end(self, now_ns: int) -> None:
         """The run has come to its end."""

@@ -55,7 +55,7 @@ class _Checked:
     help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, races, none.",
 )
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key of the scenario. Repeatable.")
-@click.option("--coverage", is_flag=True, help="Count the faults, messages, refusals and invariants that were exercised.")
+@click.option("--coverage", is_flag=True, help="Count the faults, messages, errors and invariants that were exercised.")
 @click.option("--no-shrink", is_flag=True, help="Only name the failing seeds, do not shrink them.")
 @click.option("--keep-going", is_flag=True, help="Run all seeds. Default: stop after 3 failing ones.")
 @click.option(

@@ -42,7 +42,7 @@ _GAP = 3
 @click.option("--runs", type=click.IntRange(1, 100_000), help="Runs of each variant. Default: the file's, or 5.")
 @click.option("--precision", metavar="SHARE", help="Add runs until the interval is this share of the mean: 5%.")
 @click.option("--of", "precise", metavar="METRIC", help="Metric for --precision. Default: the first that varies.")
-@click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Most runs with --precision.")
+@click.option("--max-runs", type=click.IntRange(2), default=200, show_default=True, help="Max runs with --precision.")
 @click.option("-j", "--jobs", type=click.IntRange(1, 1024), default=1, show_default=True, help="Number of processes.")
 @click.option("--engine", type=click.Choice(["local", "dask"]), default="local", show_default=True,
               help="What runs the simulations.")  # fmt: skip

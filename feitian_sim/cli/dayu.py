@@ -32,7 +32,7 @@ Command = Callable[..., Any]
 TRUST = {"plan": Trust.READ, "status": Trust.READ, "apply": Trust.NAMED, "rollback": Trust.NAMED, "serve": Trust.NAMED}
 
 
-@click.group("dayu", short_help="Plan and carry out rollouts of new versions, also step by step.")
+@click.group("dayu", short_help="Plan and execute rollouts of new versions, also step by step.")
 @click.pass_context
 def dayu_command(ctx: click.Context) -> None:
     """Plan and execute the rollouts that the section `dayu` of a scenario requests.
@@ -184,7 +184,7 @@ def _asked() -> str:
     return str(click.prompt("Answer (Ctrl-C leaves the gate open)", type=click.Choice(ANSWERS), default="go"))
 
 
-@dayu_command.command("status", cls=ResultsCommand, short_help="Show where a rollout stands, without simulating.")
+@dayu_command.command("status", cls=ResultsCommand, short_help="Show the status of a rollout, without simulating.")
 @click.argument("file", type=click.Path(path_type=Path), metavar="FILE|DIR")
 @_of_scenario
 @_output
@@ -200,7 +200,7 @@ def status_command(file: Path, overrides: tuple[str, ...], data: Path | None, ou
         _print_rollout(found, source)
 
 
-@dayu_command.command("rollback", short_help="Bring back the versions from before a rollout.")
+@dayu_command.command("rollback", short_help="Roll back to the versions before a rollout.")
 @click.argument("file", type=click.Path(path_type=Path))
 @_of_scenario
 @_output

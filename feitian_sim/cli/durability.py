@@ -24,7 +24,7 @@ _SIDE_BY_SIDE = 5
               help="Say which variants reach so many nines, the cheapest first.")  # fmt: skip
 @click.option("--horizon", metavar="TIME", help="Time that is followed: 10year. Default: the duration, a year at least.")
 @click.option("--method", type=click.Choice(["auto", "plain", "counting", "biasing"]),
-              help="Method of the answer. Default: the best one that is not refused.")  # fmt: skip
+              help="Method of the answer. Default: the best one that is not rejected.")  # fmt: skip
 @click.option("--seed", type=click.IntRange(0, 2**63 - 1), help="Random seed, instead of the file's.")
 @click.option(
     "--runs", type=click.IntRange(1, 100_000), help="Simulated runs of each variant. Default: the file's, or 3."

@@ -29,7 +29,7 @@ GROUPS: dict[str, dict[str, tuple[str, str]]] = {
         "compare": ("feitian_sim.cli.compare", "Compare variants of a scenario under the same random draws."),
         "resume": ("feitian_sim.cli.resume", "Continue a sweep or a comparison that was stopped."),
         "status": ("feitian_sim.cli.resume", "Show the progress of a sweep or a comparison."),
-        "dayu": ("feitian_sim.cli.dayu", "Plan and carry out rollouts of new versions, also step by step."),
+        "dayu": ("feitian_sim.cli.dayu", "Plan and execute rollouts of new versions, also step by step."),
     },
     "Plan capacity": {
         "place": ("feitian_sim.cli.place", "Compare the layouts of placement policies, without simulating."),

@@ -90,7 +90,7 @@ def _tell_status(directory: Path, as_json: bool) -> None:
             ("state", found.state),
             ("finished", f"{found.finished} of {found.runs} runs at {found.points} points"),
             ("failed", str(found.failed)),
-            ("processor time so far", quantity(found.cpu_seconds, "s")),
+            ("CPU time so far", quantity(found.cpu_seconds, "s")),
             ("expected for the other runs", quantity(found.left_cpu_seconds, "s")),
             ("folder", str(found.directory)),
         ],

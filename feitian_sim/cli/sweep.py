@@ -178,7 +178,7 @@ def dry_run_of(file: Path, options: SweepOptions, jobs: int, least_runs: int = 1
         [
             ("points", str(len(points))),
             ("runs", str(sum(loaded.scenario.runs for loaded in all_loaded))),
-            ("processor time for each process", quantity(total_s / jobs, "s")),
+            ("CPU time for each process", quantity(total_s / jobs, "s")),
             ("memory at once", quantity(max(prediction.memory_bytes for prediction in found) * jobs, "bytes")),
         ],
     )

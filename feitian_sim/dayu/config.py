@@ -26,16 +26,16 @@ class PackageConfig(ReleaseConfig):
     )
     convert: Duration = Field(
         default=written("0s"),
-        description="Processor time to convert its data while a process is stopped, in time units; default 0s.",
+        description="CPU time to convert its data while a process is stopped, in time units; default 0s.",
     )
     healthy_within: Duration = Field(
         default=written("2m"),
         gt=0,
-        description="A process that does not serve so long after its start counts as failed, in time units; default 2m. "
+        description="A process that does not serve this long after its start counts as failed, in time units; default 2m. "
         "Source: own assumption, more than a recovery takes.",
     )
     way_back: bool = Field(
-        default=True, description="Whether the version before can be installed again over it; default true."
+        default=True, description="Whether it can be rolled back to the previous version; default true."
     )
 
     @property
@@ -51,7 +51,7 @@ class CareConfig(StrictModel):
         default=1,
         ge=0,
         description="Machines of each role that get a new version first; default 1. Others replace those that are "
-        "unreachable or out of service. Source: own assumption, the least that shows anything.",
+        "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
     canary_for: Duration = Field(
         default=written("5m"),
@@ -83,7 +83,7 @@ class CareConfig(StrictModel):
     on_alarm: Literal["rollback", "pause", "stop"] = Field(
         default="rollback",
         description="What happens when a gate finds an alarm, or a process that does not start or keep serving, or no "
-        "machine to be the canary: the versions from before come back, the rollout waits for the operator, or it ends "
+        "machine to be the canary: the rollout rolls back, pauses for the operator, or ends "
         "where it is; default rollback.",
     )
 
@@ -92,7 +92,7 @@ class UpgradeOrder(StrictModel):
     """Command: roll out other versions of some modules. Downgrades are allowed."""
 
     kind: Literal["upgrade"]
-    at: Duration = Field(description="When the operator gives the order, in time units; no default.")
+    at: Duration = Field(description="When the operator issues the command, in time units; no default.")
     versions: dict[str, Version] = Field(
         min_length=1, description="The modules, each with its new version.", examples=[{"pangu": "1.1"}]
     )
@@ -102,7 +102,7 @@ class SteerOrder(StrictModel):
     """Pauses, resumes, rolls back or stops the rollout in progress."""
 
     kind: Literal["pause", "resume", "rollback", "stop"]
-    at: Duration = Field(description="When the operator gives the order, in time units; no default.")
+    at: Duration = Field(description="When the operator issues the command, in time units; no default.")
 
 
 DayuOrder = Annotated[UpgradeOrder | SteerOrder, Field(discriminator="kind")]
@@ -118,34 +118,32 @@ class DayuConfig(StrictModel):
         description="Servers of the configuration database, one of which is the controller; default 3. Source: as many "
         "as Pangu's masters, so that one may be down.",
     )
-    version: Version = Field(
-        default="1.0", description="The version of all modules at the beginning (no unit); default 1.0."
-    )
-    releases: tuple[PackageConfig, ...] = Field(default=(), description="Releases beside that of the beginning.")
-    care: CareConfig = Field(default_factory=CareConfig, description="How carefully versions are rolled out.")
-    orders: tuple[DayuOrder, ...] = Field(default=(), description="What the operator orders, and when.")
+    version: Version = Field(default="1.0", description="The initial version of all modules (no unit); default 1.0.")
+    releases: tuple[PackageConfig, ...] = Field(default=(), description="Releases other than the initial one.")
+    care: CareConfig = Field(default_factory=CareConfig, description="The rollout strategy.")
+    orders: tuple[DayuOrder, ...] = Field(default=(), description="The operator's commands, with their times.")
     spread: OneSourceSpreadConfig = Field(
         default_factory=OneSourceSpreadConfig, description="How packages spread from machine to machine."
     )
     unpack: UnpackConfig = Field(default_factory=UnpackConfig, description="How packages are unpacked.")
     bare: bool = Field(
         default=False,
-        description="Whether the machines begin without software, so that Dayu deploys the platform; default false.",
+        description="Whether the machines start without software, so that Dayu deploys the platform; default false.",
     )
     patience: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="A machine that does not answer for so long is left out, and gets its versions when it returns, in "
+        description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "
         "time units; default 1m. Source: own assumption, more than a restart of a process takes.",
     )
     retry: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Pause before a machine or a service that did not answer is asked again, in time units; default 5s.",
+        description="Pause before retrying a machine or a service that did not answer, in time units; default 5s.",
     )
     ask: bool = Field(
         default=False,
-        description="Whether the operator is asked at each gate; default false. The run ends at the first gate without "
+        description="Whether each gate needs manual approval; default false. The run ends at the first gate without "
         "an answer.",
     )
     answers: tuple[Answer, ...] = Field(

@@ -52,7 +52,7 @@ class VersionsAreInstalled(Invariant):
     needs = _NEEDS
     is_built_on = True
     claim = (
-        "a process changes its version only where Dayu has stopped it for that, once, by the newest controller's order"
+        "a process changes its version only where Dayu has stopped it for that, once, on the newest controller's command"
     )
     remedy = _REMEDY
 
@@ -223,7 +223,7 @@ class GatesAreKept(Invariant):
     id = "DY5"
     name = "dayu.gates-respected"
     needs = _NEEDS
-    claim = "a batch is ordered once, and when all of the one before have run their version for the time of its gate"
+    claim = "a batch starts once, and only after the previous batch has run its version for the whole soak time"
     remedy = _REMEDY
 
     def __init__(self, installed: VersionsAreInstalled) -> None:
@@ -380,7 +380,7 @@ class RolloutsEnd(Invariant):
     id = "DY1"
     name = "dayu.rollouts-finish"
     needs = _NEEDS
-    claim = "with a healthy core, rollouts end or wait for a majority, and machines run what was last ordered"
+    claim = "with a healthy core, rollouts end or wait for a majority, and machines run their desired versions"
     remedy = _REMEDY
     when: ClassVar[When] = "liveness"
 

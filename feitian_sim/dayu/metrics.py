@@ -149,7 +149,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.rollout_s",
         "s",
-        "Time from the order of a rollout to its end, however it ended (dayu.rollout_ended). One that had not ended "
+        "Time from the request of a rollout to its end, however it ended (dayu.rollout_ended). One that had not ended "
         "counts with the time until the end of the run.",
         lasted(_ENDED, "began_s"),
         statistics=True,
@@ -234,7 +234,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.first_file_s",
         "s",
-        "Time from the order to deploy the platform (dayu.rollout_begun) until the first file was written "
+        "Time from the command to deploy the platform (dayu.rollout_begun) until the first file was written "
         "(pangu.operation).",
         _first_file_s,
         label="deployment until the first file",
@@ -244,7 +244,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.away_s",
         "s",
-        "Time from the last answer of a machine that rollouts went on without until it ran the versions that it should "
+        "Time from the last answer of a machine that rollouts skipped as offline until it ran its desired versions "
         "(dayu.node_back). One that had not returned counts with the time until the end of the run.",
         _away_s,
         statistics=True,
@@ -255,7 +255,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "dayu.refused_count",
         "",
-        "Rollouts that were refused before anything was touched (dayu.rollout_refused).",
+        "Rollouts that were rejected before anything was touched (dayu.rollout_refused).",
         count("dayu.rollout_refused", if_any="dayu.rollout_begun"),
         label="rollouts rejected",
         category="total",
@@ -266,12 +266,12 @@ METRICS: tuple[Metric, ...] = (
         "",
         "Time until the last machine had a package (dayu.package_fetched), over the shortest in which that is possible: "
         "(1 + floor(log2 N) / M) F / u, for N machines that each send u bytes a second, and a package of F bytes in M "
-        "pieces. Of several packages the largest. Disks that are slower than network cards make it larger. Source: "
+        "pieces. Of several packages the largest. Disks that are slower than NICs make it larger. Source: "
         "Mundinger, Weber and Weiss, Journal of Scheduling 11 (2008).",
         _spread_ratio,
         label="package spread over optimum",
         category="level",
         better="lower",
     ),
-    *package_metrics("dayu", "the order to install a package on a machine", "the one machine that has all packages"),
+    *package_metrics("dayu", "the command to install a package on a machine", "the one machine that has all packages"),
 )

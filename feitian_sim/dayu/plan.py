@@ -229,7 +229,7 @@ def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[Package
     for package, old in zip(packages, before, strict=True):
         name, version = package.module, package.version
         if not package.way_back and care.on_alarm == "rollback":
-            text = f"{name} {version} has no way back, as a gate may want: set dayu.care.on_alarm to pause or stop"
+            text = f"{name} {version} has no rollback, which a gate may need: set dayu.care.on_alarm to pause or stop"
             raise PlanRefused(("releases", name), text)
         if old is not None and not old.way_back and version_numbers(version) < version_numbers(old.version):
             text = f"{name} {old.version} has no way back: {version} cannot be installed over it"

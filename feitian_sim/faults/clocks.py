@@ -149,7 +149,7 @@ class ClockFreeze(Fault):
     which: Which = Field(default="both", description="Which reading: wall, monotonic or both; default both.")
     then: Literal["jumps", "goes-on"] = Field(
         default="jumps",
-        description="At the end it jumps over the time that it stood, or goes on from where it stood; default jumps.",
+        description="At the end it jumps over the frozen time, or continues from where it stopped; default jumps.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
 

@@ -54,7 +54,7 @@ class Target(StrictModel):
     """Which of the cluster's parts: all conditions that are given must hold; ``mode`` picks among several."""
 
     role: str | None = Field(default=None, description="Those that run this role: pangu.master, pangu.chunkserver.")
-    leader: str | None = Field(default=None, description="The leader of this role when the fault strikes.")
+    leader: str | None = Field(default=None, description="The leader of this role when the fault is injected.")
     rack: Names | None = Field(default=None, description="In these racks: r3, or [r3, r4].")
     power_domain: Names | None = Field(default=None, description="In these power domains: p0.")
     machine: Names | None = Field(default=None, description="These machines: r3/m12, or r3/*.")
@@ -65,7 +65,7 @@ class Target(StrictModel):
     switch: Names | None = Field(default=None, description="These switches: r3/switch.")
     link: Names | None = Field(default=None, description="These links: r3/m12/nic, r3/uplink.")
     mode: Literal["one", "all", "fixed", "percent"] | None = Field(
-        default=None, description="How many of several matches are struck; required when there are several."
+        default=None, description="How many of several matches are hit; required when there are several."
     )
     value: Annotated[float, BeforeValidator(_read_amount)] | None = Field(
         default=None, description="How many (mode: fixed) or which share in percent, 0 to 100 (mode: percent)."
@@ -99,8 +99,8 @@ class Fault(StrictModel):
     name: str | None = Field(
         default=None, description="Identity in facts and draws; default f<position>-<kind>.", min_length=1
     )
-    at: Duration | None = Field(default=None, description="Trigger: strike once, at this time.")
-    every: Duration | None = Field(default=None, description="Trigger: strike again and again, this far apart.")
+    at: Duration | None = Field(default=None, description="Trigger: inject once, at this time.")
+    every: Duration | None = Field(default=None, description="Trigger: inject periodically, at this interval.")
     rate: Frequency | None = Field(
         default=None,
         description="Trigger: failures of each target per time in service, exponential: 4%/year, 2/day.",
@@ -110,8 +110,8 @@ class Fault(StrictModel):
     )
     together: bool = Field(
         default=False,
-        description="rate, distribution: they count bursts, and each burst strikes at once what the target's mode "
-        "draws anew. Default false: each target fails by itself.",
+        description="rate, distribution: they count bursts, and each burst hits at once the targets that the mode "
+        "redraws. Default false: each target fails by itself.",
     )
     age: Duration = Field(
         default=written("0s"),
@@ -120,11 +120,11 @@ class Fault(StrictModel):
     )
     start: Duration = Field(default=written("0s"), description="every, rate, distribution: not before. Default 0s.")
     until: Duration | None = Field(
-        default=None, description="every, rate, distribution: no new strike after this time. Default: the end."
+        default=None, description="every, rate, distribution: no injection after this time. Default: the end."
     )
     jitter: Duration = Field(
         default=written("0s"),
-        description="at, every: each strike comes later by a uniform draw up to this. Default 0s.",
+        description="at, every: each injection is delayed by a uniform draw up to this. Default 0s.",
     )
 
     @model_validator(mode="after")
@@ -133,7 +133,7 @@ class Fault(StrictModel):
         given = [name for name in allowed if getattr(self, name) is not None]
         if len(given) != 1:
             found = "none is given" if not given else " and ".join(given) + " are given"
-            raise ValueError(f"exactly one of {', '.join(allowed)} says when the fault strikes; {found}")
+            raise ValueError(f"exactly one of {', '.join(allowed)} says when to inject the fault; {found}")
         trigger = given[0]
         if self.jitter and trigger not in ("at", "every"):
             raise ValueError(f"jitter goes with at or every, not with {trigger}")
@@ -146,7 +146,7 @@ class Fault(StrictModel):
         if self.age and self.distribution is not None and self.distribution.share_below(self.age) > _HARDLY_SURVIVED:
             raise ValueError("nothing lives to this age by this distribution: give a lower age")
         if self.every is not None and self.every <= self.jitter:
-            raise ValueError("every must be longer than jitter, or strikes would overtake each other")
+            raise ValueError("every must be longer than jitter, or injections would overtake each other")
         if self.rate is not None and self.rate <= 0:
             raise ValueError("rate must be above 0; leave the fault out instead")
         return self
@@ -201,13 +201,13 @@ class Fault(StrictModel):
 class Traced(Fault):
     """A fault whose injections can also come from a failure trace."""
 
-    trace: TraceConfig | None = Field(default=None, description="Trigger: strike when and where a trace says.")
-    target: Target | None = Field(default=None, description="What is struck; not with trace, which says it itself.")
+    trace: TraceConfig | None = Field(default=None, description="Trigger: inject when and where a trace says.")
+    target: Target | None = Field(default=None, description="What is hit; not with trace, which names its targets.")
 
     @model_validator(mode="after")
     def _trace_or_target(self) -> Traced:
         if self.trace is None and self.target is None:
-            raise ValueError("target is missing: say what is struck, for example {rack: r3}")
+            raise ValueError("target is missing: say what is hit, for example {rack: r3}")
         if self.trace is not None and self.target is not None:
             raise ValueError("a trace names its own targets: leave target out")
         return self

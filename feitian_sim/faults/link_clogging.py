@@ -80,7 +80,7 @@ class NetworkFlap(Fault):
         default=0.5,
         gt=0,
         lt=1,
-        description="Share of the time that it is down, at the beginning of each period; default 0.5. Source: chosen: "
+        description="Share of the time that it is down, at the start of each period; default 0.5. Source: chosen: "
         "as long down as up.",
     )
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)

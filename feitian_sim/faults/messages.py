@@ -21,7 +21,7 @@ from feitian_sim.kernel import Duration, DurationDistribution, Ratio, written
 _TRIGGER_FIELDS = ("at", "every", "rate", "distribution", "start", "jitter")
 _NAMED = (
     "Whether all messages of the run are explicit and numbered, elided heartbeats too, so that each that is "
-    "struck can be named (network-message); default false. So it is wherever another fault strikes single messages."
+    "hit can be named (network-message); default false. Implied wherever another fault targets single messages."
 )
 
 
@@ -102,14 +102,14 @@ class NetworkDelay(MessageFault):
 
     kind: Literal["network-delay"]
     target: Target = Field(description=LINKS)
-    delay: Annotated[Duration, Gt(0), DRAWN] = Field(description="Added to each message that is struck, one way.")
+    delay: Annotated[Duration, Gt(0), DRAWN] = Field(description="Added to each affected message, one way.")
     delay_jitter: UpTo | None = Field(
         default=None,
         description="Added to each of these as well: anything up to a time, or a distribution; default none. (jitter is "
         "the trigger's.)",
     )
     share: Ratio = Field(
-        default=1.0, gt=0, description="Share of messages that are struck; default 1. Source: a longer way delays all."
+        default=1.0, gt=0, description="Share of messages that are delayed; default 1. Source: a longer way delays all."
     )
     named: bool = Field(default=False, description=_NAMED)
     duration: DurationDistribution | None = Field(default=None, description=FOREVER)
@@ -210,7 +210,7 @@ class NetworkMessage(Fault):
         """The message number is the trigger; the usual triggers are not allowed."""
         given = [name for name in _TRIGGER_FIELDS if getattr(self, name)]
         if given:
-            raise ValueError(f"the message's number says when it is struck: leave {' and '.join(given)} out")
+            raise ValueError(f"the message's number says when it is hit: leave {' and '.join(given)} out")
         if self.source == self.target:
             raise ValueError("source and target must be two machines: within one there is no network")
         if self.effect == "delay" and not self.delay:

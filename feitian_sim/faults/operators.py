@@ -38,14 +38,14 @@ class OperatorRollingRestart(ProcessFault):
         description="From the start of one to the stop of the next, in time units; default 1s. Source: own assumption.",
     )
     pause_after: int | None = Field(
-        default=None, ge=1, description="After how many the operator looks (count); default: never."
+        default=None, ge=1, description="After how many the operator pauses (count); default: never."
     )
     pause_for: Duration = Field(
         default=written("10s"),
         ge=0,
-        description="How long the operator looks, in time units; default 10s. Source: own assumption.",
+        description="How long the operator pauses, in time units; default 10s. Source: own assumption.",
     )
-    rollback: bool = Field(default=False, description="Whether what was restarted is then put back; default false.")
+    rollback: bool = Field(default=False, description="Whether the restarted ones are then rolled back; default false.")
     duration: DurationDistribution | None = Field(
         default=None, description="When the operator gives up, done or not. Default: not before it is done."
     )
@@ -59,7 +59,7 @@ class OperatorRollingRestart(ProcessFault):
     @model_validator(mode="after")
     def _can_go_back(self) -> Self:
         if self.rollback and self.pause_after is None:
-            raise ValueError("rollback needs pause_after: after how many the operator looks and goes back")
+            raise ValueError("rollback needs pause_after: after how many the operator pauses and rolls back")
         return self
 
     def strike_targets(self, names: tuple[str, ...], where: Places, stream: Stream) -> tuple[str, ...]:

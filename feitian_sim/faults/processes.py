@@ -27,7 +27,7 @@ class ProcessFault(Fault):
     def _names_a_process(self) -> Self:
         if self._role is None:
             kind = getattr(self, "kind", type(self).__name__)
-            raise ValueError(f"{kind} needs target.role or target.leader: which process it strikes")
+            raise ValueError(f"{kind} needs target.role or target.leader: which process it hits")
         return self
 
     @property
@@ -110,7 +110,9 @@ class ProcessCrashAt(ProcessFault):
     kind: Literal["process-crash-at"]
     target: Target = Field(description="Whose process: needs role or leader.")
     point: Literal["before-sync", "after-sync"] = Field(description="Right before the write is durable, or right after.")
-    count: int = Field(default=1, ge=1, description="At which sync of the process from the strike on (count); default 1.")
+    count: int = Field(
+        default=1, ge=1, description="At which sync of the process after the injection (count); default 1."
+    )
     machine: bool = Field(default=False, description="Whether the whole machine dies with it; default false.")
     restart_after: Duration = Field(
         default=written("100ms"),
@@ -118,7 +120,7 @@ class ProcessCrashAt(ProcessFault):
         description="When what died is started again, in time units; default 100ms. Source: chosen: a supervisor's.",
     )
     duration: DurationDistribution | None = Field(
-        default=None, description="How long it lies in wait for that write; default: until it has struck."
+        default=None, description="How long it waits for that write; default: until the write happens."
     )
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:

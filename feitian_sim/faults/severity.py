@@ -46,7 +46,7 @@ class _Drawn:
         value = handler(schema)
         bounds = {"type": "array", "items": value, "minItems": 2, "maxItems": 2}
         drawn = {"type": "object", "properties": {_KEY: bounds}, "required": [_KEY], "additionalProperties": False}
-        return {"anyOf": [value, drawn | {"description": "Drawn for each strike: {between: [low, high]}."}]}
+        return {"anyOf": [value, drawn | {"description": "Drawn for each injection: {between: [low, high]}."}]}
 
 
 DRAWN = _Drawn()
@@ -59,7 +59,7 @@ def _read(value: Any, read: core_schema.ValidatorFunctionWrapHandler) -> Any:
         return read(value)
     bounds = value.get(_KEY)
     if list(value) != [_KEY] or not isinstance(bounds, (list, tuple)) or len(bounds) != 2:
-        raise ValueError("write one value, or {between: [low, high]} for one that is drawn for each strike")
+        raise ValueError("write one value, or {between: [low, high]} for one that is drawn for each injection")
     low, high = (read(bound) for bound in bounds)
     if not 0 < low < high:
         raise ValueError(f"between needs two values above 0, the smaller one first; found [{bounds[0]}, {bounds[1]}]")

@@ -33,9 +33,9 @@ class TraceColumns(StrictModel):
     """Which columns of the CSV say when and where; the fault reads no others, and of these only what it needs."""
 
     time: str = Field(description="When it failed.")
-    rack: Columns = Field(default=(), description="What tells racks apart. Default: all is one rack.")
-    machine: Columns = Field(default=(), description="What tells machines of a rack apart. Default: one machine.")
-    disk: Columns = Field(default=(), description="What tells disks of a machine apart. Default: one disk.")
+    rack: Columns = Field(default=(), description="Columns that identify a rack. Default: all is one rack.")
+    machine: Columns = Field(default=(), description="Columns that identify a machine in a rack. Default: one machine.")
+    disk: Columns = Field(default=(), description="Columns that identify a disk of a machine. Default: one disk.")
     down_minutes: str | None = Field(default=None, description="How long it was down, in minutes.")
 
 
@@ -61,7 +61,7 @@ class TraceConfig(StrictModel):
     )
     start: str | None = Field(
         default=None,
-        description="Time in the trace at which the simulation begins, written as the trace writes it or as in iso. "
+        description="Time in the trace at which the simulation starts, written as the trace writes it or as in iso. "
         "Default: midnight before the first row.",
     )
     length: Duration = Field(
@@ -73,13 +73,13 @@ class TraceConfig(StrictModel):
     )
     fit: Literal["fold", "cut", "names"] | None = Field(
         default=None,
-        description="A trace larger than the cluster: fold all of it onto the cluster (every failure strikes, "
+        description="A trace larger than the cluster: fold all of it onto the cluster (every failure is injected, "
         "rates per disk rise), or cut (keep the racks, machines and slots with the lowest numbers; rates stay). "
         "A trace of this very cluster: names (its rows say r3/m12 or r3/m12/d0, in one column or several). Default: "
         "names if all rows have such a name, otherwise fold.",
     )
     on_bad_row: Literal["error", "drop"] = Field(
-        default="error", description="A row that does not parse: refuse the file, or leave the row out and count it."
+        default="error", description="A row that does not parse: reject the file, or leave the row out and count it."
     )
 
     @model_validator(mode="after")

@@ -212,7 +212,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.machine_drain_s",
         "s",
-        "Time from the operator's order to drain a machine until it learned that the machine holds no work any more "
+        "Time from the operator's request to drain a machine until it learned that the machine holds no work any more "
         "(fuxi.machine_drained: time_s - start_s). A drain that has not ended counts with the time until the end of the "
         "run.",
         lasted("fuxi.machine_drained"),

@@ -356,7 +356,7 @@ class ProcessTable:
     def check(self) -> None:
         """Raises AssertionError when counts do not match."""
         for app in self.apps.values():
-            assert app in self._live or app.is_idle, f"{app.name} is not looked through, and has something here"
+            assert app in self._live or app.is_idle, f"{app.name} is not listed as live, but is not idle"
             held: dict[int, int] = {}
             ending: dict[int, int] = {}
             for process in self.processes():

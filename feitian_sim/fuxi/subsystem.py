@@ -50,7 +50,7 @@ FUXI = Subsystem(
             "fuxi.instances_waiting_count",
             "",
             MASTER_ROLE,
-            "Units of resources that applications have asked for and not been granted; of the active FuxiMaster.",
+            "Units of resources that applications have requested and not been granted; of the active FuxiMaster.",
         ),
     ),
     metrics=metrics.METRICS,

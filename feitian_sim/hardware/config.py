@@ -55,14 +55,14 @@ class MachineConfig(StrictModel):
     )
     disk: str | DiskConfig = Field(
         default="hdd-2tb",
-        description="Model of the disks (no unit): the name of a preset or the figures themselves; default "
+        description="Model of the disks (no unit): the name of a preset or explicit parameters; default "
         f"hdd-2tb. Source: VLDB 2014. Presets: {', '.join(DISKS)}.",
     )
     nic: Bandwidth = Field(
         default="10Gbit/s",
         validate_default=True,
         gt=0,
-        description="Network card, each way, in bandwidth units; default 10Gbit/s. Source: the usual card of "
+        description="NIC speed, each way, in bandwidth units; default 10Gbit/s. Source: the usual NIC of "
         "storage machines since about 2015 (the cluster of VLDB 2014 had two of 1 Gbit/s).",
     )
     gpus: int | None = Field(
@@ -73,7 +73,7 @@ class MachineConfig(StrictModel):
     gpu: str | None = Field(
         default=None,
         pattern=r"^[A-Za-z0-9][A-Za-z0-9_-]*$",
-        description="Model of the GPUs (a name of letters, digits, - and _), by which tasks can ask for them; default "
+        description="Model of the GPUs (a name of letters, digits, - and _), by which tasks can request them; default "
         "none. Source: set by the experiment.",
         examples=["V100"],
     )
@@ -196,14 +196,14 @@ class ClientMachines(StrictModel):
     nic: Bandwidth | None = Field(
         default=None,
         gt=0,
-        description="Network card, each way, in bandwidth units; default none: as the fastest server has. Source: the "
+        description="NIC speed, each way, in bandwidth units; default none: as the fastest server has. Source: the "
         "clients of GFS, SOSP 2003, sec. 6.1 were machines of the same kind.",
     )
     uplink: Bandwidth | None = Field(
         default=None,
         gt=0,
         description="Link from the clients' switch to the core, each way, in bandwidth units; default none: the sum "
-        "of their cards. Source: clients represent many places, so their own rack must not be the "
+        "of their NICs. Source: clients represent many places, so their own rack must not be the "
         "bottleneck.",
     )
 
@@ -224,7 +224,7 @@ class CostConfig(StrictModel):
         "14 to 20; an assumption, state yours.",
     )
     life_years: float = Field(
-        default=5, gt=0, description="Life of machines and disks (years); default 5. Source: usual depreciation."
+        default=5, gt=0, description="Lifetime of machines and disks (years); default 5. Source: usual depreciation."
     )
     kwh_usd: float = Field(
         default=0.08,
@@ -276,7 +276,7 @@ class ClusterConfig(StrictModel):
     )
     sharing: SharingConfig | None = Field(
         default_factory=SharingConfig,
-        description="How small requests and bulk transfers share disks and network cards, in classes with weights; null: "
+        description="How small requests and bulk transfers share disks and NICs, in classes with weights; null: "
         "they do not slow each other (no unit); default {}: the usual weights. Source: see the weights.",
     )
     power: PowerConfig = Field(
@@ -289,13 +289,13 @@ class ClusterConfig(StrictModel):
     clients: ClientMachines | None = Field(
         default=None,
         description="Client machines (no unit); default: one for ten machines of the cluster, 4 at least. Source: "
-        "chosen so that the clients' cards carry a tenth of what the cluster's could, which loads no test here.",
+        "chosen so that the clients' NICs carry a tenth of what the cluster's could, which loads no test here.",
     )
     sample_machines: tuple[str, ...] | None = Field(
         default=None,
         min_length=1,
-        description="Servers whose use of cores, memory, GPUs, disks and card is sampled every sample_every, in the "
-        "table hardware.machine_use, and their chunks that lack a replica in pangu.short_chunks (names with * and ?, or "
+        description="Servers whose use of cores, memory, GPUs, disks and NIC is sampled every sample_every, in the "
+        "table hardware.machine_use, and their under-replicated chunks in pangu.short_chunks (names with * and ?, or "
         "kinds; no unit); default none. Source: set by the experiment.",
         examples=[["*"], ["r0/*"]],
     )

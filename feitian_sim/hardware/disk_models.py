@@ -55,7 +55,7 @@ class DiskConfig(StrictModel):
         ge=1,
         le=1024,
         description="Accesses a second with a deep queue over those at depth 1 (ratio). A hard disk reorders requests "
-        "and reaches it at depth 32; a solid-state disk serves so many in parallel; default 1.82 if half_duplex, else 8. "
+        "and reaches it at depth 32; a solid-state disk serves that many in parallel; default 1.82 if half_duplex, else 8. "
         "Source: fio on a 7,200 rpm disk, 72 and 131 IOPS (louwrentius/fio-plot); 8 channels of a SATA SSD.",
     )
     half_duplex: bool = Field(
@@ -182,7 +182,7 @@ class DiskGroup(StrictModel):
 
     count: int = Field(ge=0, description="Disks of this kind (count); no default. Source: set by the experiment.")
     disk: str | DiskConfig = Field(
-        description="Model of the disks (no unit): the name of a preset or the figures themselves; no default. Source: "
+        description="Model of the disks (no unit): the name of a preset or explicit parameters; no default. Source: "
         f"set by the experiment. Presets: {', '.join(DISKS)}."
     )
     raw_tb_usd: float | None = Field(

@@ -44,8 +44,8 @@ class _Network(StrictModel):
     rate_delay: Duration = Field(
         default="0s",
         validate_default=True,
-        description="Delay after which flows take what others leave, or give way to those that begin, all at one time; "
-        "default 0s, at once, as in SimGrid. A flow ends at most so much later for each change that it meets; where "
+        description="Delay after which flows take what others leave, or give way to those that start, all at one time; "
+        "default 0s, at once, as in SimGrid. A flow ends at most this much later for each change that it meets; where "
         "thousands of flows run, 10ms saves most of the time for solving. Source: TCP needs some round trips to change "
         "its rate.",
     )
@@ -54,7 +54,7 @@ class _Network(StrictModel):
         validate_default=True,
         gt=0,
         description="Time without progress after which a bulk transfer fails; default 6s. Source: as kuafu.keepalive; "
-        "a TCP user time-out of a data centre (HDFS dfs.datanode.socket.write.timeout is longer, 8 min).",
+        "a TCP user timeout of a data centre (HDFS dfs.datanode.socket.write.timeout is longer, 8 min).",
     )
     switch_watts: PowerLine = Field(
         default=(184, 195),
@@ -70,7 +70,7 @@ class TreeNetwork(_Network):
     oversubscription: float = Field(
         default=1.0,
         gt=0,
-        description="Sum of a rack's network cards over its uplink (ratio); default 1. Source: the neutral choice; "
+        description="Sum of a rack's NIC bandwidths over its uplink (ratio); default 1. Source: the neutral choice; "
         "2.5 to 10 are common (Barroso et al., The Datacenter as a Computer).",
     )
     uplink: Bandwidth | None = Field(
@@ -98,7 +98,7 @@ class FatTreeNetwork(_Network):
     link: Bandwidth | None = Field(
         default=None,
         gt=0,
-        description="Each link between switches, in bandwidth units; default: as a machine's card. Source: Al-Fares.",
+        description="Each link between switches, in bandwidth units; default: as a machine's NIC. Source: Al-Fares.",
     )
 
     @field_validator("k")

@@ -90,8 +90,8 @@ class SharingConfig(StrictModel):
         default="64KiB",
         validate_default=True,
         gt=0,
-        description="Bytes of a bulk transfer that a network card sends without interruption, in size units; default "
-        "64KiB. Source: the largest segment that Linux hands to a card (GSO_MAX_SIZE).",
+        description="Bytes of a bulk transfer that a NIC sends without interruption, in size units; default "
+        "64KiB. Source: the largest segment that Linux hands to a NIC (GSO_MAX_SIZE).",
     )
 
     def weight(self, traffic_class: TrafficClass) -> float:

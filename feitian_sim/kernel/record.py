@@ -24,7 +24,7 @@ def record(cls: type[C]) -> type[C]:
     built: Any = dataclass(init=False, repr=False, eq=False, slots=True)(cls)
     assert not hasattr(built, "__post_init__"), f"{cls.__name__} is made in one step"
     for field in fields(built):
-        assert field.default_factory is MISSING, f"{cls.__name__}.{field.name} has a default that is made anew"
+        assert field.default_factory is MISSING, f"{cls.__name__}.{field.name} has a default factory"
     for name, method in _methods(built).items():
         if name not in vars(built):
             setattr(built, name, method)

@@ -20,15 +20,15 @@ class RetryConfig(StrictModel):
     first: Duration = Field(
         default=written("100ms"),
         gt=0,
-        description="Bound of the first pause, in time units; default 100ms. Source: gRPC proposal A6.",
+        description="Bound of the first backoff, in time units; default 100ms. Source: gRPC proposal A6.",
     )
     growth: float = Field(
-        default=2.0, ge=1, description="By what the bound grows each time; default 2. Source: gRPC proposal A6."
+        default=2.0, ge=1, description="Backoff multiplier per attempt; default 2. Source: gRPC proposal A6."
     )
     longest: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="What the bound grows to, in time units; default 1s. Source: gRPC proposal A6.",
+        description="Maximum backoff, in time units; default 1s. Source: gRPC proposal A6.",
     )
 
     def pause_ns(self, attempt: int, stream: Stream) -> int:
@@ -47,13 +47,13 @@ class KuafuConfig(StrictModel):
     )
     cpu_per_message: Duration = Field(
         default=written("20us"),
-        description="Processor time to receive one message (interrupt, copy, decode, dispatch), by the proxy's one "
+        description="CPU time to receive one message (interrupt, copy, decode, dispatch), by the proxy's one "
         "thread, in time units; default 20us. Source: about 20 us of one core for a small RPC over kernel TCP, the order "
         "found by published profiles of data-centre RPC stacks.",
     )
     send_cpu: Duration = Field(
         default=written("5us"),
-        description="Processor time to send one message (encode, system call), by the proxy's sending thread, in time "
+        description="CPU time to send one message (encode, system call), by the proxy's sending thread, in time "
         "units; default 5us. Source: a quarter of receiving, as in profiles of kernel TCP, where no interrupt is taken.",
     )
     socket: Duration = Field(
@@ -83,19 +83,19 @@ class KuafuConfig(StrictModel):
         default=written("256KiB"),
         gt=0,
         description="Messages above this go as bulk flows beside the windows, in size units; default 256KiB. Source: "
-        "two milliseconds of a 1 Gbit/s card, the longest that a small message should wait behind another.",
+        "two milliseconds of a 1 Gbit/s NIC, the longest that a small message should wait behind another.",
     )
     largest: Size = Field(
         default=written("64MiB"),
         gt=0,
-        description="A message above this is refused at its sender, in size units; default 64MiB. Source: a chunk of "
+        description="A message above this is rejected at its sender, in size units; default 64MiB. Source: a chunk of "
         "Pangu, which goes in pieces or as a flow of its own.",
     )
     idle: Duration = Field(
         default=written("5m"),
         gt=0,
-        description="A connection that nothing used for so long is closed, in time units; default 5m. Source: the "
-        "usual idle time-out of RPC proxies (Envoy's is an hour, gRPC's servers' often minutes).",
+        description="A connection that is idle for this long is closed, in time units; default 5m. Source: the "
+        "usual idle timeout of RPC proxies (Envoy's is an hour, gRPC's servers' often minutes).",
     )
     guard_inline: Duration = Field(
         default=written("5us"),
@@ -106,12 +106,12 @@ class KuafuConfig(StrictModel):
         default=written("200ms"),
         gt=0,
         description="A message lost on the way is sent again after this, then after twice as long and so on, in time "
-        "units; default 200ms. Source: the shortest retransmission time-out of Linux's TCP.",
+        "units; default 200ms. Source: the shortest retransmission timeout of Linux's TCP.",
     )
     retry: RetryConfig = Field(default_factory=RetryConfig, description="How failed calls to services are sent again.")
     keepalive: Duration = Field(
         default=written("6s"),
-        description="How long a peer may be out of reach before its calls end with a reset, in time units; "
+        description="How long a peer may be unreachable before its calls end with a reset, in time units; "
         "default 6s. Source: chosen as a data-centre setting of TCP_USER_TIMEOUT: above the silence of an election, "
         "below what a service may pause; the general default of hours suits no service that must fail over.",
     )

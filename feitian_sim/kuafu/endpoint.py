@@ -339,7 +339,7 @@ class Endpoint:
 
     def hear(self, message_class: type, handler: Hearer, needs: Need) -> None:
         """Call ``handler(sender_address, message)`` for each note of this class that the guard allows."""
-        assert message_class not in self._hearers, f"{message_class.__name__} is heard twice at {self.address}"
+        assert message_class not in self._hearers, f"{message_class.__name__} has two note handlers at {self.address}"
         self._hearers[message_class] = handler
         self._need(message_class, needs)
 

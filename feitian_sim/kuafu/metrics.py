@@ -26,7 +26,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "kuafu.calls_failed_count",
         "",
-        "Calls that ended without a reply: deadline, refused, reset, denied, too large, or an error in words "
+        "Calls that ended without a reply: deadline, refused, reset, denied, too large, or a handler error "
         "(kuafu.method).",
         lambda tables: tables.total(_METHOD, "failed"),
         label="failed RPCs of all processes",
@@ -62,7 +62,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "kuafu.connections_max_count",
         "",
-        "The most connections between machines that were open at one sample (kuafu.connections), or that the calls of a "
+        "Peak number of connections between machines open at one sample (kuafu.connections), or that the calls of a "
         "counted load need (kuafu.connections_counted).",
         largest("total", *_CONNECTIONS),
         label="peak open connections",
@@ -73,7 +73,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "kuafu.machine_connections_max_count",
         "",
-        "The most connections that one machine had open at one sample, or needs for a counted load.",
+        "Peak number of connections that one machine had open at one sample, or needs for a counted load.",
         largest("most", *_CONNECTIONS),
         label="peak connections of one machine",
         category="level",

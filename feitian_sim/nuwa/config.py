@@ -17,7 +17,7 @@ class MemberOrder(StrictModel):
     kind: Literal["add", "remove", "replace"] = Field(
         description="Whether a server joins, leaves, or leaves after another has joined."
     )
-    at: Duration = Field(description="When it is given, in time units; no default. It waits for earlier orders.")
+    at: Duration = Field(description="When it is issued, in time units; no default. It waits for earlier commands.")
     machine: str = Field(min_length=1, description="The machine whose server joins (add), or leaves: r3/m0.")
     by: str = Field(default="", description="replace: the machine whose server joins; default none.")
 
@@ -53,7 +53,7 @@ class NuwaConfig(StrictModel):
     session: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="Silence after which a client's session is over, unless the client asked for another, in time units; "
+        description="Session timeout of a client, unless the client requested another, in time units; "
         "default 10s. Source: Chubby's lease of 12s (OSDI 2006, sec. 2.8), within ZooKeeper's usual 4 to 40s.",
     )
     elide: bool = Field(
@@ -64,34 +64,34 @@ class NuwaConfig(StrictModel):
     value_limit: Size = Field(
         default=written("1MiB"),
         gt=0,
-        description="Most bytes of a file, in size units; default 1MiB. Source: N3.",
+        description="Maximum size of a file, in size units; default 1MiB. Source: N3.",
     )
     request_deadline: Duration = Field(
         default=written("2s"),
         gt=0,
-        description="A client asks another server after so long without an answer, in time units; default 2s. Source: "
+        description="Timeout after which a client tries another server, in time units; default 2s. Source: "
         "several elections of a leader; a third of ZooKeeper's usual session.",
     )
     retry: Duration = Field(
         default=written("100ms"),
         gt=0,
-        description="Pause before a client tries again what failed for want of a leader, in time units; default 100ms. "
+        description="Backoff before a client retries a request that found no leader, in time units; default 100ms. "
         "Source: half of the time that an election takes.",
     )
     longest_retry: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="What that pause, which doubles each time, grows to, in time units; default 1s. Source: gRPC's retry "
+        description="Maximum of that backoff, which doubles each time, in time units; default 1s. Source: gRPC's retry "
         "design (proposal A6).",
     )
     read_cpu: Duration = Field(
         default=written("10us"),
-        description="Processor time of a server for each read, beside its messages, in time units; default 10us. Source: "
+        description="CPU time of a server for each read, beside its messages, in time units; default 10us. Source: "
         "the order of ZooKeeper's, ATC 2010, sec. 5.1: some 30,000 reads a second and server, messages included.",
     )
     write_cpu: Duration = Field(
         default=written("10us"),
-        description="Processor time of a server for each write that it takes from a client, beside messages and the log, "
+        description="CPU time of a server for each write that it takes from a client, beside messages and the log, "
         "in time units; default 10us. Source: as read_cpu.",
     )
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The servers' replicated log.")
@@ -101,7 +101,7 @@ class NuwaConfig(StrictModel):
     replace_lost_every: Duration | None = Field(
         default=None,
         gt=0,
-        description="Interval at which an operator looks for servers that have lost their disks, and replaces each by "
+        description="Interval at which an operator checks for servers that have lost their disks, and replaces each by "
         "one on a spare machine, in time units. Default: never.",
     )
 

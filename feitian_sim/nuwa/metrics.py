@@ -172,7 +172,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.session_expiry_s",
         "s",
-        "Time since the last sign of life of a session's client when the session was declared expired "
+        "Time since the last heartbeat of a session's client when the session was declared expired "
         "(nuwa.session_expired). A session whose client died or gave it up and that had not expired counts with the time "
         "from then until the end of the run.",
         _session_expiry_s,
@@ -192,7 +192,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.server_replacement_s",
         "s",
-        "Time from the operator's order to add, remove or replace a server until that was done (nuwa.server_replaced: "
+        "Time from the operator's command to add, remove or replace a server until that was done (nuwa.server_replaced: "
         "time_s - start_s). A change that has not ended counts with the time until the end of the run.",
         lasted("nuwa.server_replaced"),
         label="Nuwa membership change",

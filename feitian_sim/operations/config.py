@@ -23,7 +23,7 @@ class Operation(StrictModel):
     name: str | None = Field(
         default=None, description="Name in facts and random streams; default o<position>-<kind>.", min_length=1
     )
-    at: Duration = Field(description="When the operator gives the order, in time units; no default.")
+    at: Duration = Field(description="When the operator issues the command, in time units; no default.")
     target: Annotated[Target, AfterValidator(_all_by_default)] = Field(
         description="Which machines: rack, power_domain, machine, machine_kind or role; all that match, unless mode says "
         "otherwise."

@@ -47,7 +47,7 @@ class OperationsEnd(Promises):
     id = "OP1"
     name = "operations.finish"
     needs = ("operations",)
-    claim = "with a healthy core, each addition, drain and decommission of a machine goes on to its end, or says why not"
+    claim = "with a healthy core, each addition, drain and decommission of a machine completes, or reports why not"
     remedy = "add an operation on a machine that runs no master"
 
     def __init__(self, core: Core) -> None:
@@ -138,7 +138,7 @@ class OperationsEnd(Promises):
             self.evaluated += 1
             lacks, grace_ns = self._to_join(machine) if operation.action == "add" else self._to_leave(machine, operation)
             if lacks:
-                text = f"the order to {operation.action} {machine} makes no progress: {lacks}"
+                text = f"the command to {operation.action} {machine} makes no progress: {lacks}"
                 yield Open((machine, operation.action, operation.steps, lacks), text, grace_ns)
 
     def _is_within_core(self, machine: str, operation: _Operation) -> bool:

@@ -21,7 +21,7 @@ class MaintenanceLoad(Load):
     lasts: DurationDistribution = Field(
         default=written("0s"), description="Time from when a process is vacated to its restart; default 0s."
     )
-    stop: Duration | None = Field(default=None, description="No process is begun with after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No maintenance starts after this time. Default: the end.")
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""

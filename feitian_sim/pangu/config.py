@@ -27,7 +27,7 @@ class HeartbeatConfig(StrictModel):
     scan: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="The master looks for silent servers at multiples of this; default 1s. Source: a fraction of the "
+        description="The master checks for silent servers at multiples of this; default 1s. Source: a fraction of the "
         "heartbeat, so that detection is not delayed by it.",
     )
     elide: bool = Field(
@@ -55,19 +55,19 @@ class RepairConfig(StrictModel):
     per_cluster: int | None = Field(
         default=None,
         ge=1,
-        description="Clones in the cluster at once (count); default: 40 % of the living servers. Source: GFS, SOSP "
+        description="Clones in the cluster at once (count); default: 40 % of the live servers. Source: GFS, SOSP "
         "2003, sec. 6.2.5.",
     )
     per_cluster_share: Ratio = Field(
         default=0.4,
         gt=0,
-        description="Share of the living servers that per_cluster stands for by default; default 40%. Source: GFS, "
+        description="Default of per_cluster as a share of the live servers; default 40%. Source: GFS, "
         "SOSP 2003, sec. 6.2.5.",
     )
     rate: Bandwidth = Field(
         default=written("50MB/s"),
         gt=0,
-        description="Most that a clone may take, or all reads together that rebuild a piece of a stripe; default 50MB/s. "
+        description="Bandwidth limit of a clone, or of all reads that rebuild one piece of a stripe; default 50MB/s. "
         "Source: a third of a disk's sequential bandwidth; balancing and repair limits of HDFS and Ceph lie between 10 "
         "and 50 MB/s.",
     )
@@ -118,7 +118,7 @@ class RepairConfig(StrictModel):
         default=written("30s"),
         gt=0,
         description="A chunk that could not be repaired is tried again after this; default 30s. Source: ten "
-        "heartbeats, so that what was wrong is known by then.",
+        "heartbeats, so that the cause is detected by then.",
     )
 
 
@@ -127,20 +127,20 @@ class CodingConfig(StrictModel):
 
     delay: Duration = Field(
         default=written("5m"),
-        description="A chunk stays replicated for so long after it is sealed (of a log file: after the log is), in time "
+        description="How long a chunk stays replicated after it is sealed (of a log file: after the log is), in time "
         "units; default 5m. Source: own assumption: short-lived files are gone by then; Azure codes sealed extents "
         "lazily (Huang et al., ATC 2012).",
     )
     per_cluster: int = Field(
         default=32,
         ge=1,
-        description="Stripes that are being coded at once (count); none begins while repairs run; default 32. Source: "
+        description="Stripes that are being coded at once (count); none starts while repairs run; default 32. Source: "
         "own assumption: about 1 GB/s of data at the default rate.",
     )
     rate: Bandwidth = Field(
         default=written("100MB/s"),
         gt=0,
-        description="Most that the reads of one stripe may take together, and then its writes; default 100MB/s. Source: "
+        description="Bandwidth limit of all reads of one stripe, and then of its writes; default 100MB/s. Source: "
         "two clones at pangu.repair.rate.",
     )
 
@@ -151,7 +151,7 @@ class DrainConfig(StrictModel):
     bandwidth: Bandwidth = Field(
         default=written("100MB/s"),
         gt=0,
-        description="Most that all drain moves of one server may take together, in and out; each gets 1/per_server of "
+        description="Bandwidth limit of all drain moves of one server, in and out; each gets 1/per_server of "
         "it; default 100MB/s. Source: two clones at pangu.repair.rate.",
     )
     per_server: int = Field(
@@ -168,13 +168,13 @@ class DrainConfig(StrictModel):
     retry_after: Duration = Field(
         default=written("30s"),
         gt=0,
-        description="A chunk that could not leave is looked at again after this; default 30s. Source: "
+        description="A chunk that could not be moved is retried after this; default 30s. Source: "
         "dfs.namenode.decommission.interval of HDFS.",
     )
     linger: Duration = Field(
         default=written("60s"),
-        description="A decommissioned machine is switched off so long after its last chunk has left, that clients "
-        "which remember it get a refusal and no silence; default 60s. Source: pangu.client.remember_locations.",
+        description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
+        "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.remember_locations.",
     )
 
 
@@ -207,7 +207,7 @@ class ClientConfig(StrictModel):
         default=written("60s"),
         gt=0,
         description="For one call that moves a chunk; of a read it bounds the silence, so that a reader among many is "
-        "slow and does not begin anew; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
+        "slow but does not restart; default 60s. Source: a chunk at 1 MB/s; dfs.client.socket-timeout of HDFS.",
     )
     operation_deadline: Duration = Field(
         default=written("10m"),
@@ -216,20 +216,20 @@ class ClientConfig(StrictModel):
     )
     avoid: Duration = Field(
         default=written("60s"),
-        description="A server that did not answer is left out of writes and asked last in reads for so long; default "
+        description="A server that did not answer is excluded from writes and tried last in reads for this long; default "
         "60s. Source: a lease, within which the master finds it silent; HDFS-13571 for the mechanism.",
     )
     remember_locations: Duration = Field(
         default=written("60s"),
-        description="How long a client goes by what the master said of a file's chunks; default 60s. Source: GFS, sec. "
+        description="How long a client caches the locations of a file's chunks; default 60s. Source: GFS, sec. "
         "2.3: until the information expires; for how long is not published, a lease's time is assumed.",
     )
     hedge: Ratio | None = Field(
         default=None,
         gt=0,
         lt=1,
-        description="A read that takes longer than this share of the client's earlier reads of such a size is also asked "
-        "of a second replica, and the first answer counts; default: one replica is asked at a time. Source: Dean and "
+        description="A read that takes longer than this share of the client's earlier reads of such a size is also sent "
+        "to a second replica, and the first answer counts; default: one replica is read at a time. Source: Dean and "
         "Barroso, The Tail at Scale, CACM 2013, who propose 95%.",
     )
     backoff: Duration = Field(
@@ -267,7 +267,7 @@ class LogFileConfig(StrictModel):
     slow_after: Duration = Field(
         default=written("300ms"),
         gt=0,
-        description="A replica that has appends to answer and is silent for so long is left: the log goes on in a new "
+        description="A replica with pending appends that is silent this long is dropped: the log continues in a new "
         "chunk without it; in time units; default 300ms. Source: dfs.datanode.slow.io.warning.threshold.ms of HDFS.",
     )
 
@@ -282,14 +282,14 @@ class BlockFileConfig(StrictModel):
     slow_after: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="A replica that has not answered for so long is left out, and replaced; a flush has as long for "
+        description="A replica that has not answered for this long is excluded and replaced; a flush has as long for "
         "each MiB; in time units; default 1s. Source: own assumption: above the queue of a busy disk, since a new "
         "replica costs a copy of the chunk.",
     )
     unflushed: Size = Field(
         default=written("16MiB"),
         gt=0,
-        description="A client that has written so much to a chunk since the last flush flushes it itself, in size units; "
+        description="A client that has written this much to a chunk since the last flush flushes it itself, in size units; "
         "default 16MiB. Source: own assumption: some tenths of a second of a disk's time.",
     )
 
@@ -300,13 +300,13 @@ class SurveyConfig(StrictModel):
     bursts: tuple[Ratio | int, ...] = Field(
         default=(written("1%"), 3, 4, 5, 10, 20, 50),
         min_length=1,
-        description="Servers that fail for good at one time: shares of all, or counts; the first stands in tables; "
+        description="Servers that fail for good at one time: shares of all, or counts; the first is shown in tables; "
         "default 1%, then 3 to 50. Source: Cidon et al., ATC 2013: 0.5 to 1 % do not return after a power outage.",
     )
     racks_added: int = Field(
         default=1,
         ge=1,
-        description="Racks by which the cluster grows when it is asked what moves (count); default 1. Source: the "
+        description="Racks added to measure how much data moves on growth (count); default 1. Source: the "
         "smallest step of growth.",
     )
     kind_added: str | None = Field(
@@ -337,7 +337,7 @@ class MasterElectionConfig(StrictModel):
     session: Duration = Field(
         default=written("4s"),
         gt=0,
-        description="A master that Nuwa has not heard for so long is replaced; default 4s. Source: the shortest session "
+        description="Session timeout in Nuwa, after which a master is replaced; default 4s. Source: the shortest session "
         "of ZooKeeper at its usual tick (2s); Mesos, NSDI 2011, sec. 6.5, fails its masters over in 4 to 8s this way.",
     )
     retry: Duration = Field(
@@ -374,14 +374,14 @@ class HotConfig(StrictModel):
     above: int = Field(
         default=10,
         ge=1,
-        description="A chunk with so many reads at one server within the window is hot there (count); default 10. "
+        description="A chunk with this many reads at one server within the window is hot there (count); default 10. "
         "Source: a disk of 150 MB/s reads 11 chunks of 64 MiB in 5s.",
     )
     idle: Duration = Field(
         default=written("60s"),
         gt=0,
-        description="A temporary copy that was not read for so long is dropped, in time units; default 60s. Source: "
-        "as pangu.client.remember_locations, so that a client that was told of it finds it.",
+        description="A temporary copy that was not read for this long is dropped, in time units; default 60s. Source: "
+        "as pangu.client.remember_locations, so that a client with its location cached finds it.",
     )
     weight: float = Field(
         default=8.0,
@@ -393,7 +393,7 @@ class HotConfig(StrictModel):
     rate: Bandwidth = Field(
         default=written("100MB/s"),
         gt=0,
-        description="Most that the making of one temporary copy may take; default 100MB/s. Source: twice "
+        description="Bandwidth limit for making one temporary copy; default 100MB/s. Source: twice "
         "pangu.repair.rate: it helps for as long as the chunk is read.",
     )
 
@@ -411,7 +411,7 @@ class PanguConfig(StrictModel):
         default=3,
         ge=1,
         le=9,
-        description="Masters, of which one is active and the others take its log in and stand by (count); default 3. "
+        description="Masters, of which one is active and the others are standbys that apply its log (count); default 3. "
         "Source: P7.",
     )
     log: ReplogConfig = Field(default_factory=_master_log, description="The masters' replicated log.")
@@ -445,13 +445,13 @@ class PanguConfig(StrictModel):
     writer_lease: Duration = Field(
         default=written("2m"),
         gt=0,
-        description="A client that has opened a file to write to it alone loses it to another one when it has not asked "
-        "the master for anything for so long, in time units; default 2m. Source: own assumption: twice pangu.lease, as "
-        "a client that appends asks at least once a lease; the soft limit of HDFS is 60s, of renewals of their own.",
+        description="The exclusive writer of a file can lose it to another client when it has sent no request to "
+        "the master for this long, in time units; default 2m. Source: own assumption: twice pangu.lease, as "
+        "an appending client calls at least once a lease; the soft limit of HDFS is 60s, of renewals of their own.",
     )
     reclaim_after: Duration = Field(
         default=written("0s"),
-        description="A deleted file keeps its chunks for so long and can be brought back, in time units; default 0s: "
+        description="A deleted file keeps its chunks for this long and can be undeleted, in time units; default 0s: "
         "they are removed at once. Source: GFS, SOSP 2003, sec. 4.4.1, for the mechanism; it keeps them for three days.",
     )
     heartbeat: HeartbeatConfig = Field(default_factory=HeartbeatConfig, description="Detection of dead servers.")

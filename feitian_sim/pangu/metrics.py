@@ -377,7 +377,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.operations_open_count",
         "",
-        "Operations of the loads that had begun and not ended when the run did (run.unfinished).",
+        "Operations of the loads that had started and not ended when the run did (run.unfinished).",
         _of_clients(operations_open),
         label="Pangu operations in flight",
         category="level",
@@ -386,7 +386,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.longest_pause_s",
         "s",
         "The longest time for which an operation of a load made no progress: the largest pangu.client_paused.pause_s, "
-        "from the first failed try until data was read or is safe, the operation ended or the run ended.",
+        "from the first failed attempt until data was read or is durable, the operation ended or the run ended.",
         _of_clients(longest_pause_s),
         label="longest Pangu client stall",
         category="failure",
@@ -407,8 +407,8 @@ METRICS: tuple[Metric, ...] = (
         "pangu.chunk_repair_after_detection_s",
         "s",
         "Per restored copy, time from the chunk's entry into the master's repair queue (after detection) to the end of "
-        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that still lacks "
-        "copies counts with the time until the end of the run, also if no copy is on a living server, unless it is lost "
+        "the repair (pangu.repair: time_s - queued_s; a batch counts once per chunk in it). A chunk that is still missing "
+        "copies counts with the time until the end of the run, also if no copy is on a live server, unless it is lost "
         "(pangu.chunk_lost).",
         recovery_s,
         label="chunk repair after detection",
@@ -421,7 +421,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.restore_after_detection_s",
         "s",
         "Time from the first detection of a loss (server declared dead, replicas reported lost or corrupt) to the end of "
-        "the last repair. While chunks still lack replicas at the end of the run, the time until then is a lower bound. "
+        "the last repair. If replicas are still missing at the end of the run, the time until then is a lower bound. "
         "It leaves out the time until detection, and the time between incidents: see pangu.time_at_risk_s.",
         restored_s,
         label="repair after detection",

@@ -167,7 +167,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.servers_joining_count",
         "",
-        "Servers that were ordered to be added (operations.ordered) and had not registered when the run ended: neither "
+        "Servers whose addition was requested (operations.ordered) and had not registered when the run ended: neither "
         "pangu.joined nor pangu.server_returned since their machine was off.",
         servers_joining,
         label="chunk servers still joining",
@@ -177,9 +177,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.drain_s",
         "s",
-        "Time from when the master took up the operator's order until the last replica has left, of each server that was "
+        "Time from when the master accepted the operator's command until the last replica has left, of each server that was "
         "drained or decommissioned (pangu.drained: time_s - started_s). A server that is not empty yet counts with the "
-        "time until the end of the run; if no master has taken up its order, from the order on.",
+        "time until the end of the run; if no master has accepted the command, from the command on.",
         lasted("pangu.drained", "started_s"),
         label="chunk server drain time",
         category="duration",
@@ -199,7 +199,7 @@ METRICS: tuple[Metric, ...] = (
         "pangu.drains_unfinished_count",
         "",
         "Number of pangu.drain_started facts less pangu.drained facts: drains that were running, blocked or cancelled at "
-        "the end of the run. Drains that were ordered and that no master had taken up count too (run.unfinished).",
+        "the end of the run. Requested drains that no master had accepted count too (run.unfinished).",
         drains_unfinished,
         label="unfinished chunk server drains",
         category="level",
@@ -218,7 +218,7 @@ METRICS: tuple[Metric, ...] = (
         Metric(
             f"pangu.used_{name}_ratio",
             "ratio",
-            f"{what} over the living chunk servers in service, in the last sample ({_BALANCE}: {column}). Disk use is "
+            f"{what} over the live chunk servers in service, in the last sample ({_BALANCE}: {column}). Disk use is "
             "the bytes taken on a server's disks over their capacity.",
             partial(Tables.last, kind=_BALANCE, column=column),
             label=label,
@@ -278,7 +278,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.hot_copy_s",
         "s",
-        "Time from the order of a temporary copy until it can be read (pangu.hot_copy_made). A copy that was not ready "
+        "Time from the request for a temporary copy until it can be read (pangu.hot_copy_made). A copy that was not ready "
         "counts with the time until the end of the run.",
         lasted("pangu.hot_copy_made", "since_s"),
         label="hot chunk copy time",

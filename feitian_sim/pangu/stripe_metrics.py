@@ -133,7 +133,7 @@ _METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.degraded_read_latency_s",
         "s",
-        "Time of each pangu.degraded_read from the client's first try to read the chunk, time-outs included. One that is "
+        "Time of each pangu.degraded_read from the client's first attempt to read the chunk, timeouts included. One that is "
         "being decoded at the end of the run counts with the time until then. Reads that could not be decoded are in "
         "pangu.operations_failed_count or pangu.operations_open_count.",
         _lasted_s(_DEGRADED, "start_s"),
@@ -165,7 +165,7 @@ _METRICS: tuple[Metric, ...] = (
         "pangu.coding_lag_s",
         "s",
         "Time from the sealing of the last chunk of a stripe until it is coded (pangu.stripe_coded); a new master counts "
-        "from when it has heard all servers. Chunks that would fill a stripe and wait at the end of the run count with "
+        "from when all servers have reported. Chunks that would fill a stripe and wait at the end of the run count with "
         "the time until then.",
         _lasted_s(_CODED, "sealed_s"),
         label="erasure coding lag",

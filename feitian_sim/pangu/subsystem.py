@@ -40,7 +40,7 @@ PANGU = Subsystem(
             "pangu.chunks_at_risk_count",
             "",
             "pangu.master",
-            "Chunks that lack replicas and wait for repair or are being repaired; of the active master.",
+            "Under-replicated chunks that wait for repair or are being repaired; of the active master.",
         ),
     ),
     metrics=(

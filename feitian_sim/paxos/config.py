@@ -14,29 +14,29 @@ class PaxosConfig(StrictModel):
         default=written("30ms"),
         gt=0,
         description="Between heartbeats of an idle leader, in time units; default 30ms. Source: a quarter of the "
-        "election time-out, so that the loss of two in a row deposes no leader.",
+        "election timeout, so that the loss of two in a row deposes no leader.",
     )
     election_timeout: Duration = Field(
         default=written("120ms"),
         gt=0,
-        description="Shortest silence after which a member stands for election, in time units; default 120ms. Source: "
+        description="Shortest silence after which a member starts an election, in time units; default 120ms. Source: "
         "ZooKeeper, ATC 2010, sec. 5: less than 200 ms to elect a new leader; Ongaro and Ousterhout, ATC 2014, sec. 9.3.",
     )
     election_spread: Duration = Field(
         default=written("60ms"),
-        description="By how much that silence differs between members at most, drawn anew for each election, in time "
+        description="By how much that silence differs between members at most, redrawn for each election, in time "
         "units; default 60ms. Source: ATC 2014, sec. 9.3: 50 ms of randomness make split votes rare.",
     )
     self_elect: bool = Field(
         default=True,
-        description="Whether a member starts an election when it hears no leader; false where another service "
+        description="Whether a member starts an election when the leader is silent; false where another service "
         "chooses the leader; default true.",
     )
     lease: Duration = Field(
         default=written("120ms"),
         gt=0,
-        description="How long a member that heard from its leader helps no other one, in time units, by its own clock; "
-        "default 120ms. Source: the election time-out, so that the lease delays no election.",
+        description="How long after a message from its leader a member supports no other, in time units, by its own clock; "
+        "default 120ms. Source: the election timeout, so that the lease delays no election.",
     )
     clock_error: Duration = Field(
         default=written("5ms"),
@@ -46,37 +46,37 @@ class PaxosConfig(StrictModel):
     retry: Duration = Field(
         default=written("300ms"),
         gt=0,
-        description="What was not answered is sent again after this, each time after twice as long, in time units; "
-        "default 300ms. Source: above what a window of batches takes to twelve members over a card of 1 Gbit/s; the "
+        description="Unanswered messages are resent after this, with exponential backoff (doubling), in time units; "
+        "default 300ms. Source: above what a window of batches takes to twelve members over a NIC of 1 Gbit/s; the "
         "connections below lose nothing unless they break.",
     )
     batch_commands: int = Field(
         default=256,
         ge=1,
-        description="Most commands in one round (count); default 256. Source: enough for the outstanding requests of "
+        description="Maximum commands in one round (count); default 256. Source: enough for the outstanding requests of "
         "ZooKeeper's measurement (ATC 2010, sec. 5.1) over a few rounds.",
     )
     batch_bytes: Size = Field(
         default=written("1MiB"),
         gt=0,
-        description="Most bytes in one round, a single larger command aside, in size units; default 1MiB. Source: "
+        description="Maximum bytes in one round, a single larger command aside, in size units; default 1MiB. Source: "
         "etcd's default of the same (max-size-per-msg).",
     )
     window: int = Field(
         default=4,
         ge=1,
-        description="Rounds under way at once (count); default 4. Source: a disk sync, a round trip and what arrives "
+        description="Rounds in flight at once (count); default 4. Source: a disk sync, a round trip and what arrives "
         "meanwhile overlap with two or three; Santos and Schiper, ICDCN 2012.",
     )
     announce_after: Duration = Field(
         default=written("0s"),
-        description="How soon members learn that a command is chosen, if no later round tells them, in time units; "
+        description="How soon members learn that a command is chosen, if no later round informs them, in time units; "
         "default 0s. Source: ZooKeeper's COMMIT message (Junqueira et al., DSN 2011) is sent at once.",
     )
     catch_up_bytes: Size = Field(
         default=written("4MiB"),
         gt=0,
-        description="Most of the log in one message to a member that lags, in size units; default 4MiB.",
+        description="Maximum log bytes in one message to a member that lags, in size units; default 4MiB.",
     )
     snapshot_every: int = Field(
         default=10_000,
@@ -97,7 +97,7 @@ class PaxosConfig(StrictModel):
     def _consistent(self) -> PaxosConfig:
         if self.lease > self.election_timeout:
             raise ValueError(
-                "lease must not exceed election_timeout: members would stand for election while they are bound to the "
+                "lease must not exceed election_timeout: members would start an election while they are bound to the "
                 "leader that is gone"
             )
         if self.clock_error >= self.lease:

@@ -76,7 +76,7 @@ class Follower:
             return
         if context.acceptor.voter and not learner.installing:
             accepted = context.acceptor.accept(message.ballot, message.first, message.values)
-            assert accepted, "refused what was to be obeyed"
+            assert accepted, "rejected the current leader's values"
             learner.advance(log.known_under(message.ballot, message.chosen))
             context.send_durable(
                 sender, Accepted(message.ballot, message.first, message.last, log.chosen, message.sent_ns)

@@ -26,7 +26,7 @@ class Log:
 
     def put(self, slot: int, entry: Entry) -> None:
         """Store an accepted entry in ``slot``, which is not known to be chosen."""
-        assert slot > self.chosen, f"slot {slot} is chosen and cannot be accepted anew"
+        assert slot > self.chosen, f"slot {slot} is chosen and cannot be accepted again"
         present = self._entries.get(slot)
         assert present is None or entry.ballot >= present.ballot, f"slot {slot} goes back to an older ballot"
         assert present is None or entry.ballot > present.ballot or entry.value == present.value, (

@@ -410,7 +410,7 @@ class Replica:
 
     def assume_heard(self, at_ns: int) -> None:
         """At a follower: count an elided heartbeat of its leader that would have arrived at ``at_ns``."""
-        assert self._role.leadership is None, "a leader hears no heartbeats"
+        assert self._role.leadership is None, "a leader receives no heartbeats"
         self._role.timer.heard(at_ns)
 
 

@@ -62,8 +62,8 @@ class Role:
     def _start_campaign(self, now_ns: int) -> None:
         timer = self.timer
         timer.due_ns = now_ns + timer.timeout_ns
-        assert self.may_campaign, "one stands that may not"
-        assert self.leadership is None, "a leader stands for election"
+        assert self.may_campaign, "an ineligible member campaigns"
+        assert self.leadership is None, "a leader starts a campaign"
         if not timer.follower_lease.is_free(now_ns):
             # Its own follower's lease still binds it to a leader.
             until_ns = timer.follower_lease.bound_until_ns
@@ -91,7 +91,7 @@ class Role:
     def begin_with_leader(self, ballot: Ballot, now_ns: int) -> None:
         """The group starts in the term of ``ballot``'s proposer."""
         context = self._context
-        assert context.acceptor.promised == ballot, "the journal does not begin in the first leader's term"
+        assert context.acceptor.promised == ballot, "the journal does not start in the first leader's term"
         self.leader = ballot.proposer
         self.timer.heard(now_ns)
         if ballot.proposer == context.me:

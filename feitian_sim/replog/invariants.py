@@ -300,7 +300,7 @@ class PromisedBeforeUsed(KnowsMembers):
     id = "NW2b"
     name = "replog.promise-before-use"
     needs = ("nuwa",)
-    claim = "a ballot is durably promised by its proposer before other members are asked, and by a majority before use"
+    claim = "a ballot is durably promised by its proposer before it is sent to others, and by a majority before use"
 
     def __init__(self) -> None:
         super().__init__()

@@ -356,7 +356,7 @@ def recovery_curves(compared: Compared) -> Drawing | Omitted:
     return sheet.finish(
         "recovery-curves",
         "Recovery of lost replicas",
-        "Share of the replicas found missing that were restored within so long "
+        "Share of the replicas found missing that were restored within a given time "
         "(pangu.chunk_repair_after_detection_s), over all runs. "
         "Where a curve ends below 100 %, the others had not been restored when the runs ended.",
     )
@@ -385,13 +385,13 @@ def burst_curves(compared: Compared) -> Drawing | Omitted:
         panel.axes.xaxis.set_minor_formatter(PLAIN if is_narrow else NullFormatter())
         panel.axes.yaxis.set_major_formatter(PLAIN)
         panel.axes.yaxis.set_minor_formatter(NullFormatter())
-        panel.axes.set_xlabel("servers that fail for good at one time")
+        panel.axes.set_xlabel("servers that fail permanently at once")
     return sheet.finish(
         "burst-curves",
         "Loss against the size of a burst",
-        "The chance that any chunk is lost when so many servers fail at one time, counted from the layouts of all runs "
+        "The chance that any chunk is lost when this many servers fail at once, counted from the layouts of all runs "
         "(mean); band: Bonferroni's bounds where they are close, 95 % intervals of drawn bursts elsewhere. The expected "
-        "number of lost chunks is the same for every placement: what loses rarely loses much at one time.",
+        "number of lost chunks is the same for every placement: rarer losses are larger ones.",
     )
 
 

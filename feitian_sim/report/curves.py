@@ -21,7 +21,7 @@ _WINDOW_REQUESTS = 20
 _WINDOWS_LEAST, _WINDOWS_MOST = 60, 240
 #: Maximum number of points of a curve. A longer curve is downsampled to the maximum of each window.
 _POINTS_MOST = 1200
-_SHORT_CHUNKS, _SHORT_STRIPES = "Chunks that lack replicas", "Stripes and chunks that lack pieces"
+_SHORT_CHUNKS, _SHORT_STRIPES = "Chunks with missing replicas", "Stripes and chunks with missing pieces"
 _FIRST = ("Machines in trouble", "Requests failed", _SHORT_CHUNKS, _SHORT_STRIPES, "Slowest request")
 #: Requests to a CPU. Their facts do not name a load.
 _PLAIN_REQUEST = "hardware.request"

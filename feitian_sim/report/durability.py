@@ -143,7 +143,7 @@ def methods(document: Part) -> Drawing | Omitted:
     return sheet.finish(
         "methods",
         "The methods side by side",
-        "The expected loss by each method that was not refused, with its 95 % interval, which is cut off at 4. Hollow: "
+        "The expected loss by each applicable method, with its 95 % interval, which is cut off at 4. Hollow: "
         "a lower bound, as the method leaves something out.",
     )
 

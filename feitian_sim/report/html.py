@@ -179,7 +179,7 @@ def _outcome(rollout: RolloutHistory) -> str:
     if rollout.paused_s is not None:
         return f"paused since {format_seconds(rollout.paused_s)}"
     if rollout.ended_s is None:
-        return "under way at the end of the run"
+        return "in progress at the end of the run"
     return f"{rollout.outcome} after {format_seconds(rollout.ended_s - rollout.began_s)}"
 
 

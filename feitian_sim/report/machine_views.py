@@ -249,7 +249,12 @@ _VIEWS: tuple[tuple[str, str, str, Callable[[StoredRun, View], View]], ...] = (
         "Cores that are busy or held by workers at the last sample, as a share of all.",
         _processor,
     ),
-    ("missing", "Missing replicas", "Chunks on each machine that lack a replica, or a piece of their stripe.", _missing),
+    (
+        "missing",
+        "Missing replicas",
+        "Chunks on each machine that are missing a replica, or a piece of their stripe.",
+        _missing,
+    ),
     ("version", "Version", "The version that the processes of each machine run.", _version),
     ("alarms", "Alarms", "Alarms of Shennong about each machine, one of its parts, or its rack.", _alarms),
 )

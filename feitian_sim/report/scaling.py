@@ -71,7 +71,7 @@ def draw(folder: Path, width_in: float = COLUMN_IN) -> Drawing | Omitted:
         "scaling",
         "Throughput against the size of the cluster",
         "Bytes that all clients together read and write per second, against the number of servers; dotted: in proportion "
-        "to the smallest cluster. Below: what each server gives, as a share of what it gives in the smallest cluster.",
+        "to the smallest cluster. Below: throughput per server, as a share of that in the smallest cluster.",
     )
 
 

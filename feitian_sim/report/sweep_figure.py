@@ -53,7 +53,7 @@ def draw(folder: Path) -> Drawing | Omitted:
         )
     found = {name: rows for name in summary.get("shown", ()) if len(rows := _rows(points, name)) > 1}
     if not found:
-        return Omitted("no metric that the scenario asks about was measured at two points")
+        return Omitted("no metric that the scenario names was measured at two points")
     # The axis with more values is the x axis, which gives fewer lines.
     across = max(numeric, key=lambda axis: len(axis.numbers))
     other = next((key for key in varied if key != across.key), None)
@@ -69,7 +69,7 @@ def draw(folder: Path) -> Drawing | Omitted:
     over = across.key if other is None else f"{across.key} and {other}"
     named = "; ".join(f"{_label(rows[0][1])}: {name}".replace("\n", " ") for name, rows in found.items())
     several = ", with the 95 % interval of the mean over runs" if summary["runs"] > 1 else ""
-    caption = f"{named}, at each point of the sweep{several} (feitian explain METRIC tells what each is)."
+    caption = f"{named}, at each point of the sweep{several} (feitian explain METRIC defines each)."
     if any(row["at_least"] for rows in found.values() for _, row in rows):
         caption += " Hollow marks are lower bounds: something had not ended when the run did."
     return sheet.finish("sweep", f"Metrics over {over}", caption)

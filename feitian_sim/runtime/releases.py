@@ -32,16 +32,16 @@ class ReleaseConfig(StrictModel):
     )
     memory: Size = Field(
         default=written("0B"),
-        description="Memory that each process holds beside the normal, in size units; default 0B. Source: set by the "
+        description="Additional memory that each process holds, in size units; default 0B. Source: set by the "
         "experiment.",
     )
     answer_delay: Duration = Field(
         default=written("0s"),
-        description="By how much each answer is later, in time units; default 0s. Source: set by the experiment.",
+        description="Delay added to each answer, in time units; default 0s. Source: set by the experiment.",
     )
     role: str = Field(
         default="",
-        description="The only role whose processes do anything worse (pangu.chunkserver); default all of the module. "
+        description="The only role whose processes have the defects (pangu.chunkserver); default all of the module. "
         "Source: set by the experiment; a mistake is often in one program.",
     )
     errors: Ratio = Field(

@@ -181,7 +181,7 @@ def _default(field: FieldInfo) -> str:
 def _types(branch: Branch) -> list[str]:
     """The allowed types of a key: a constant is written as a mapping, or as its value alone."""
     value = field_names(branch.model).get("value") if branch.model and branch.tag == "constant" else None
-    drawn = ["{between: [low, high]}, drawn for each strike"] if DRAWN in branch.metadata else []
+    drawn = ["{between: [low, high]}, drawn for each injection"] if DRAWN in branch.metadata else []
     return [*(_type(step) for step in (branches(annotation_of(value)) if value else ())), _type(branch), *drawn]
 
 

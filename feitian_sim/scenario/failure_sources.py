@@ -129,8 +129,8 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
             (unfollowed if destroys else delaying).append(f"{name} ({found})")
         elif destroys and found and not found[0].strikes.any():
             raise ScenarioError(
-                f"faults[{position}]: {name} never strikes within the horizon of {horizon_ns / SECOND / 86400:g} days, "
-                "so no figure would account for it: give a longer horizon (--horizon), or leave the fault out"
+                f"faults[{position}]: {name} never occurs within the horizon of {horizon_ns / SECOND / 86400:g} days, "
+                "so no metric would account for it: give a longer horizon (--horizon), or leave the fault out"
             )
         else:
             sources += [source for source in found if source.strikes.any()]
@@ -172,7 +172,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     names = candidates(fault.target, fault.unit, where)
     unit = _unit(fault, names)
     if unit is None:
-        return "it strikes the network above the racks"
+        return "it affects the network above the racks"
     is_timed = fault.trigger in ("at", "every")
     times_s = _times_s(fault, horizon_ns) if is_timed else ()
     strikes = _binned(times_s, horizon_ns) if is_timed else _renewals(fault, horizon_ns)
@@ -215,7 +215,7 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
     if kind != "rack-pdu" and fault.not_returning == 1:
         return [replace(source, replace_s=replace_s)]
     if is_burst and 1 < len(chosen) < count:
-        return "it takes machines of several racks that are drawn anew each time"
+        return "it takes machines of several racks that are redrawn each time"
     machines = _of_machines(outage, member_of, where)
     if kind == "rack-pdu":
         return [replace(machines, taken=np.maximum(1, (machines.sizes * fault.share + 0.5).astype(np.int64)))]

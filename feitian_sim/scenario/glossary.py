@@ -65,7 +65,7 @@ def meanings(name: str) -> tuple[Explanation, ...]:
             kind = f"an invariant of {'recovery' if invariant.when == 'liveness' else 'safety'} (id {invariant.id}, name {invariant.name})"
             found.append(
                 Explanation(
-                    name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it judged: {invariant.advice()}."
+                    name, kind, "", "", "", f"It claims: {invariant.claim}.\n  To have it checked: {invariant.advice()}."
                 )
             )
     for key, table in CHOICES.items():
@@ -100,7 +100,7 @@ def _with_nearest(name: str, refusal: str) -> str:
 def _explain_facts(what: type[Fact]) -> Explanation:
     """A table of facts: what a row is, and its columns."""
     hints = get_type_hints(what)
-    columns = [("time_s", "s; when it happened, since the beginning of the run")]
+    columns = [("time_s", "s; when it happened, since the start of the run")]
     for field in what.field_names:
         if field.endswith("_ns"):
             columns.append((f"{field[:-3]}_s", "s"))

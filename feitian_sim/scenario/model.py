@@ -72,9 +72,9 @@ class Scenario(StrictModel):
         description="Names the results folder: lower-case letters, digits, - _ .",
         examples=["rack-power-loss"],
     )
-    question: str | None = Field(default=None, description="What one wants to learn, in a sentence.")
+    question: str | None = Field(default=None, description="The question that it answers, in a sentence.")
     description: str | None = Field(default=None, description="What the reader should know.")
-    seed: int = Field(default=42, ge=0, lt=2**63, description="Seed of all chance; fixed, so that a run repeats.")
+    seed: int = Field(default=42, ge=0, lt=2**63, description="Seed of all randomness; fixed, so that a run repeats.")
     runs: int = Field(
         default=1, ge=1, le=100_000, description="Replications; each draws from its own substream of the seed."
     )
@@ -107,7 +107,7 @@ class Scenario(StrictModel):
     ace: Annotated[AceConfig | None, Deferred()] = Field(default=None, description=ACE.description)
     shennong: Annotated[ShennongConfig | None, Deferred()] = Field(default=None, description=SHENNONG.description)
     dayu: Annotated[DayuConfig | None, Deferred()] = Field(default=None, description=DAYU.description)
-    load: tuple[LoadConfig, ...] = Field(default=(), description="What is asked of the platform.")
+    load: tuple[LoadConfig, ...] = Field(default=(), description="The workload of the platform.")
     faults: tuple[FaultConfig, ...] = Field(default=(), description="What goes wrong.")
     operations: tuple[OperationConfig, ...] = Field(
         default=(), description="What the operator does: machines are added, drained, decommissioned."
@@ -143,7 +143,7 @@ class Scenario(StrictModel):
         description="Axes: dotted key to a list of values; all combinations are run.",
         examples=[{"pangu.placement": ["rack-spread", "random"]}],
     )
-    twin: bool = Field(default=False, description="Whether a run without the faults stands behind each in the figures.")
+    twin: bool = Field(default=False, description="Whether figures also show a fault-free baseline run.")
     validation: Annotated[ValidationConfig | None, Deferred()] = Field(
         default=None, description="Published numbers that the scenario reproduces."
     )

@@ -141,11 +141,11 @@ def _starts_ns(batches: Iterable[Batch], packages: Mapping[tuple[str, str], Pack
 def _check_way_back(rollout: PlannedRollout, packages: Mapping[tuple[str, str], PackageConfig]) -> None:
     for module, version in rollout.versions.items():
         if not packages[module, version].way_back:
-            raise PlanRefused(("kind",), f"{module} {version} has no way back: pause or stop its rollout instead")
+            raise PlanRefused(("kind",), f"{module} {version} cannot be rolled back: pause or stop its rollout instead")
 
 
 def _still_runs(rollout: PlannedRollout) -> str:
     return (
-        f"the rollout of dayu.orders[{rollout.order}] still runs then: it begins at {format_duration(rollout.at_ns)} and "
+        f"the rollout of dayu.orders[{rollout.order}] still runs then: it starts at {format_duration(rollout.at_ns)} and "
         f"takes {format_duration(rollout.least_ns)} at least"
     )

@@ -41,7 +41,7 @@ class Tolerance(StrictModel):
     standard_errors: float | None = Field(
         default=None,
         gt=0,
-        description="Of an estimate of durability: so many of its standard errors, and half a unit of the last "
+        description="Of an estimate of durability: this many of its standard errors, and half a unit of the last "
         "digit that is published.",
         examples=[3],
     )
@@ -93,7 +93,7 @@ class RecordedSeries(StrictModel):
     )
     learn: Ratio = Field(
         default=0.15,
-        description="Share of the series at its beginning that is not counted (ratio); default 0.15. Source: the "
+        description="Share of the series at its start that is not counted (ratio); default 0.15. Source: the "
         "probationary period of the Numenta Anomaly Benchmark.",
     )
 
@@ -186,7 +186,7 @@ class Published(StrictModel):
         description="The metric that corresponds to it, with a statistic where it has many values.",
         examples=["pangu.restore_after_detection_s"],
     )
-    table: TableOracle | None = Field(default=None, description="A column held against a file, instead of a metric.")
+    table: TableOracle | None = Field(default=None, description="A column compared with a file, instead of a metric.")
     series: RecordedSeries | None = Field(
         default=None, description="Alarms on a recorded series, counted, instead of a metric."
     )
@@ -201,12 +201,12 @@ class Published(StrictModel):
     )
     given: dict[str, Any] = Field(
         default_factory=dict,
-        description="What of the scenario is other for this number: {load[0].clients: 16}.",
+        description="Overrides of the scenario for this number: {load[0].clients: 16}.",
         examples=[{"load[0].clients": 16}],
     )
     more_than: dict[str, Any] | None = Field(
         default=None,
-        description="The number is by how much the metric is more than with this of the scenario other, run by run; {}: "
+        description="The number is how much higher the metric is than with these overrides, run by run; {}: "
         "than in the scenario as it is. Then published is a difference in the unit of the metric, or a share: 15.7%.",
         examples=[{"faults": []}],
     )
@@ -243,7 +243,7 @@ class Published(StrictModel):
         if self.tolerance.standard_errors is not None and self.estimate is None:
             raise ValueError("standard_errors goes with an estimate; for a metric write {confidence: 95%}")
         if self.more_than is not None and self.metric is None:
-            raise ValueError("more_than compares values of a metric; a table or a series is held against a file")
+            raise ValueError("more_than compares values of a metric; a table or a series is compared with a file")
         return self
 
     @property

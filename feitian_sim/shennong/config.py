@@ -20,13 +20,13 @@ class AnalysisConfig(StrictModel):
             "disk.busy_ratio",
             "disk.used_ratio",
         ),
-        description="Figures of which it keeps totals, percentiles and the largest over time; default: processors, "
+        description="Metrics of which it keeps totals, percentiles and the maximum over time; default: CPU, "
         "memory, network, disks. Source: the first page of Ganglia and of Prometheus' node exporter.",
     )
     period: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="How often it takes them, in time units; default 1m. Source: scrape_interval of Prometheus.",
+        description="How often it samples them, in time units; default 1m. Source: scrape_interval of Prometheus.",
     )
     keep: Duration = Field(
         default=written("6h"),
@@ -36,7 +36,7 @@ class AnalysisConfig(StrictModel):
     )
     settle: Duration = Field(
         default=written("30s"),
-        description="It names the part at fault when no alarm has changed for so long, in time units; default 30s. "
+        description="It names the part at fault when no alarm has changed for this long, in time units; default 30s. "
         "Source: group_wait of Prometheus' Alertmanager.",
     )
 
@@ -54,19 +54,19 @@ class ShennongConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="After so much silence another process of a service is elected, in time units; default 6s. Source: "
+        description="Session timeout after which another process of a service is elected, in time units; default 6s. Source: "
         "as for Pangu's masters.",
     )
     inspect: Duration = Field(
         default=written("15s"),
         gt=0,
-        description="How often the Inspector of a machine reads its figures, in time units; default 15s. Source: the "
+        description="How often the Inspector of a machine reads its metrics, in time units; default 15s. Source: the "
         "interval of the drives' samples in Perseus (FAST 2023).",
     )
     period: Duration = Field(
         default=written("15s"),
         gt=0,
-        description="How often agents send samples, and rules are judged, unless a rule says otherwise, in time units; "
+        description="How often agents send samples, and rules are evaluated, unless a rule says otherwise, in time units; "
         "default 15s. Source: as `inspect`.",
     )
     batched: bool = Field(
@@ -76,12 +76,12 @@ class ShennongConfig(StrictModel):
     )
     read_cpu: Duration = Field(
         default=written("2us"),
-        description="Processor time to read one figure of a process or device, in time units; default 2us. Source: about "
+        description="CPU time to read one metric of a process or device, in time units; default 2us. Source: about "
         "20us for one file of /proc, which holds some ten of them.",
     )
     judge_cpu: Duration = Field(
         default=written("100ns"),
-        description="Processor time of the monitor to judge one subject by one rule, in time units; default 100ns. "
+        description="CPU time of the monitor to evaluate one subject by one rule, in time units; default 100ns. "
         "Source: a look-up and a few comparisons.",
     )
     rules: tuple[RuleConfig, ...] = Field(default=(), description="What raises alarms.")

@@ -33,15 +33,15 @@ class Figure:
 
 _ALL = (
     Figure("machine.cpu_busy_ratio", "", "Share of the cores' time that was spent computing since the last sample."),
-    Figure("machine.cpu_wait_s", "s", "Mean time that the jobs which began since the last sample had waited for a core."),
+    Figure(
+        "machine.cpu_wait_s", "s", "Mean time that the jobs which started since the last sample had waited for a core."
+    ),
     Figure(
         "machine.slowdown_ratio", "", "Time that a fixed computation takes the agent, over that on a healthy machine."
     ),
     Figure("machine.memory_used_ratio", "", "Memory held by all processes over the memory of the machine."),
-    Figure(
-        "machine.sent_bytes_per_s", "B/s", "Bytes that left through the network card since the last sample, per second."
-    ),
-    Figure("machine.received_bytes_per_s", "B/s", "Bytes that arrived through the network card since the last sample."),
+    Figure("machine.sent_bytes_per_s", "B/s", "Bytes that left through the NIC since the last sample, per second."),
+    Figure("machine.received_bytes_per_s", "B/s", "Bytes that arrived through the NIC since the last sample."),
     Figure("machine.resent_ratio", "", "Share of the messages since the last sample that had to be sent again."),
     Figure("machine.clock_offset_s", "s", "The machine's clock less that of the subscriber when the sample arrives."),
     Figure("disk.busy_ratio", "", "Share of the time since the last sample in which the disk worked."),
@@ -58,9 +58,9 @@ _ALL = (
         "disk.errors_count", "", "Reads, writes and syncs that failed since the last sample; 1 when the disk has failed."
     ),
     Figure("process.up", "", "1 while the process runs, 0 while it does not."),
-    Figure("process.responding", "", "1 while the process answers when its agent asks whether it is alive, 0 while not."),
+    Figure("process.responding", "", "1 while the process answers the liveness probe of its agent, 0 while not."),
     Figure("process.restarts_count", "", "Times that the process was started since the last sample."),
-    Figure("process.cpu_cores", "cores", "Processor time of the process since the last sample, per second."),
+    Figure("process.cpu_cores", "cores", "CPU time of the process since the last sample, per second."),
     Figure("process.memory_bytes", "B", "Memory that the process holds, with that of the processes that run under it."),
     Figure(
         "process.answer_s",

@@ -226,7 +226,7 @@ class SilenceIsNoticed(Invariant):
             if since_ns <= before_ns and is_watched and not parts & {machine, rack}:
                 return f"{machine} has been down since {since_ns} ns, and there is no alarm"
         late = [subject for subject in parts if subject in self._core and subject not in self._down]
-        return f"{late[0]} is well and in the core, and there still is an alarm of its silence" if late else ""
+        return f"{late[0]} is healthy and in the core, and still has an absence alarm" if late else ""
 
 
 class DashboardsAreFresh(AnsweredAgain):
@@ -235,7 +235,7 @@ class DashboardsAreFresh(AnsweredAgain):
     id = "SN5"
     name = "shennong.dashboards-fresh"
     needs = ("dashboard-history",)
-    claim = "with a healthy core, each question for a figure or for alarms is answered, and figures have new samples"
+    claim = "with a healthy core, each query for a metric or for alarms is answered, and metrics have new samples"
     service = "shennong"
 
     def _returned(self, now_ns: int, fact: protocols.Returned) -> None:

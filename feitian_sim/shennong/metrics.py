@@ -145,9 +145,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.recall_ratio",
         "ratio",
-        "Share of the faults that were noticed: an alarm (shennong.alarm_fired) was raised for the part that was struck, "
+        "Share of the faults that were noticed: an alarm (shennong.alarm_fired) was raised for the affected part, "
         "its machine or its rack, between faults.started and 5 minutes after faults.ended, or still fired for an earlier "
-        "fault of the same place. For one kind of faults ([disk-slow] after the name): an alarm of a rule that means "
+        "fault of the same place. For one kind of faults ([disk-slow] after the name): an alarm of a rule meant for "
         "this kind. A lower bound where a fault that was not noticed could still have been when the run ended.",
         _recall,
         kinds=_FAULT_KINDS,
@@ -172,7 +172,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.precision_ratio",
         "ratio",
-        "Share of the alarms that were true: raised for a part that a fault of any kind had struck, for its machine or "
+        "Share of the alarms that were true: raised for a part that a fault of any kind had affected, for its machine or "
         "its rack, while the fault lasted or up to 5 minutes later. The true alarms of one rule for one fault count "
         "once. A false alarm of the warm-up counts if it keeps firing. For one kind of faults: of the alarms of rules "
         "that mean this kind.",
@@ -187,7 +187,7 @@ METRICS: tuple[Metric, ...] = (
         "shennong.false_alarms_per_machine_day",
         "",
         "Alarms that were not true (shennong.precision_ratio) per day, over the number of machines that are watched. For "
-        "one kind of faults: those of rules that mean this kind.",
+        "one kind of faults: those of rules meant for this kind.",
         _false_alarms,
         kinds=_FAULT_KINDS,
         label="false alarms per machine-day",
@@ -198,7 +198,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.alarms_count",
         "",
-        "Number of shennong.alarm_fired facts after the warm-up. For one kind of faults: of rules that mean this kind.",
+        "Number of shennong.alarm_fired facts after the warm-up. For one kind of faults: of rules meant for this kind.",
         _alarm_count,
         kinds=_FAULT_KINDS,
         label="alarms fired",
@@ -218,7 +218,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "shennong.cpu_per_machine_cores",
         "cores",
-        "Processor time that monitoring spent in the simulation, on agents and servers, after the warm-up: per second "
+        "CPU time that monitoring spent in the simulation, on agents and servers, after the warm-up: per second "
         "and machine that is watched (shennong.cost).",
         _cpu_per_machine,
         label="monitoring CPU per machine",

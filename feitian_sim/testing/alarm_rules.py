@@ -25,7 +25,7 @@ _ROUNDING = 1e-6
 
 def check_alarm_rule(rule: Rule) -> None:
     """Show the rule ten minutes of a few machines, on which samples are missing now and then."""
-    assert rule.figures, "it names no figure: figures is empty"
+    assert rule.figures, "it names no metric: figures is empty"
     seen = _ten_minutes(Simulation(seed=1).stream("testing.alarm_rules"), len(rule.figures))
     order = Simulation(seed=2).stream("testing.alarm_rules").uniforms(_FEW).argsort(kind="stable")
     judge, mixed = rule.judge(), rule.judge()
@@ -34,7 +34,7 @@ def check_alarm_rule(rule: Rule) -> None:
         before = [column.copy() for column in (*view.values, view.heard_ns)]
         scores.append(_scores(judge, view))
         for column, was in zip((*view.values, view.heard_ns), before, strict=True):
-            assert np.array_equal(column, was, equal_nan=True), "a judge changes what it has seen: make a copy"
+            assert np.array_equal(column, was, equal_nan=True), "an evaluator modifies its input: make a copy"
         places = np.concatenate([order, np.arange(_FEW, len(view.subjects))])
         found = _scores(mixed, _in_order(view, places))
         same = np.allclose(found, scores[-1][places], rtol=_ROUNDING, atol=_ROUNDING, equal_nan=True)
@@ -42,7 +42,7 @@ def check_alarm_rule(rule: Rule) -> None:
     again = rule.judge()
     for view, score in zip(seen, scores, strict=True):
         same = np.array_equal(_scores(again, view), score, equal_nan=True)
-        assert same, "two judges that see the same give different scores: what a judge remembers must be its own"
+        assert same, "two evaluators with the same input give different scores: they must not share state"
 
 
 def _scores(judge: Judge, view: Seen) -> npt.NDArray[np.float64]:
@@ -50,7 +50,7 @@ def _scores(judge: Judge, view: Seen) -> npt.NDArray[np.float64]:
         with np.errstate(divide="raise", invalid="raise", over="raise"):
             scores = judge.scores(view)
     except FloatingPointError as error:
-        raise AssertionError(f"a score cannot be computed: {error}; give NaN where the rule cannot tell") from error
+        raise AssertionError(f"a score cannot be computed: {error}; return NaN where the score is undefined") from error
     shape = (len(view.subjects),)
     assert isinstance(scores, np.ndarray), f"scores must be an array of numpy; found {type(scores).__name__}"
     assert scores.shape == shape, f"there must be a score for each subject: {shape}; found {scores.shape}"

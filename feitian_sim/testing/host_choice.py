@@ -71,11 +71,11 @@ def _check_in_placer(policy: HostPolicy) -> None:
         assert (found is not None) == has_room, f"{policy!r}: refused {need}, for which a host has room"
         if found is not None:
             placed.append(found)
-        assert (hosts.free >= 0).all(), f"{policy!r}: a host gave more than it has"
-        assert (hosts.cards >= 0).all(), f"{policy!r}: a card gave more than it has"
+        assert (hosts.free >= 0).all(), f"{policy!r}: a host is overcommitted"
+        assert (hosts.cards >= 0).all(), f"{policy!r}: a GPU is overcommitted"
     for found in placed:
         placer.free(found)
-    assert np.array_equal(hosts.free, whole), f"{policy!r}: not all that was taken came back"
+    assert np.array_equal(hosts.free, whole), f"{policy!r}: not all allocated resources were freed"
 
 
 def _hosts(filled: int) -> HostTable:

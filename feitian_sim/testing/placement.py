@@ -151,13 +151,13 @@ def _check_impossible(policy: PlacementPolicy, stream: Callable[[str], Stream]) 
             )
         except PlacementImpossible:
             continue
-        raise AssertionError(f"{policy!r}: {what} must be refused with PlacementImpossible, not answered by {chosen}")
+        raise AssertionError(f"{policy!r}: {what} must be rejected with PlacementImpossible, not answered by {chosen}")
 
 
 def _check_usable(
     view: ClusterView, chosen: Sequence[int], count: int, barred: Sequence[int], where: str, size_bytes: int = _CHUNK
 ) -> None:
-    assert len(chosen) == count, f"{where}: {count} servers were asked for, {len(chosen)} came"
+    assert len(chosen) == count, f"{where}: {count} servers were requested, {len(chosen)} came"
     assert len(dict.fromkeys(chosen)) == count, f"{where}: {tuple(chosen)} names a server twice"
     for server in chosen:
         assert 0 <= server < view.count, f"{where}: there is no server {server}"

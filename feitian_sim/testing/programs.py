@@ -139,7 +139,7 @@ def check_hotspot_policy(policy: HotspotPolicy) -> None:
         # The last partition cannot be split, and one worker has no partition.
         partitions[-1] = replace(partitions[-1], can_split=False)
         _check_steps(policy, partitions, limits)
-    assert not policy.relieve([], [], limits), f"{policy!r} does something where nothing is"
+    assert not policy.relieve([], [], limits), f"{policy!r} returns steps without any partitions"
 
 
 def _check_steps(policy: HotspotPolicy, partitions: list[PartitionSight], limits: HotLimits) -> None:

@@ -38,7 +38,7 @@ def check_fairness_policy(policy: FairnessPolicy) -> None:
         scheduler.add_app(f"app{number}", f"user{number % 2}", submitted_ns=number)
         scheduler.wants(f"app{number}", [UnitDemand(1, 10, shape)], number)
     scheduler.hold(False)
-    _check_nothing_fits(scheduler, f"{policy!r} in a cell that all ask at once")
+    _check_nothing_fits(scheduler, f"{policy!r} in a cell with simultaneous requests")
     for machine in (3, 0, 2):
         app, unit, _, held, _ = scheduler.on_machine(machine)[0]
         scheduler.freed(app, unit, machine, held, 9)
@@ -84,7 +84,7 @@ def check_preemption_policy(policy: PreemptionPolicy) -> None:
     priority = {f"app{number}": number % 3 for number in range(4)}
     told = [move for move in scheduler.wake(10) if move.count < 0]
     scheduler.check()
-    assert told, f"{policy!r}: nobody went for a demand of higher priority"
+    assert told, f"{policy!r}: nothing was preempted for a demand of higher priority"
     for move in told:
         for app, _, _, held, _ in scheduler.on_machine(move.machine):
             spared = app in priority and held > 0 and priority[app] < priority[move.app]
@@ -97,7 +97,7 @@ def _check_key(policy: FairnessPolicy, used: list[int], totals: Vector, minimum:
     where = f"{policy!r}: the key of who uses {used} of {totals}"
     assert not math.isnan(key), f"{where} has no order: {key}"
     assert policy.key(party) == key, f"{where} was {key}, then otherwise"
-    assert party.used == used, f"{where}: asking for it changed the books"
+    assert party.used == used, f"{where}: computing it changed the accounting"
     for dimension in range(len(used)):
         more = list(used)
         more[dimension] += 5
@@ -119,7 +119,7 @@ def _check_choice(policy: MachineChoice, index: FreeIndex, candidates: int, vect
         fit = shape.fit(index.free(machine))
         count = policy.at_once(cluster, machine, shape, fit)
         assert 1 <= count <= fit, f"{where}: puts {count} on machine {machine}, where {fit} have room"
-        assert before == (index.levels, index.open), f"{where}: choosing changed the books"
+        assert before == (index.levels, index.open), f"{where}: choosing changed the accounting"
 
 
 class _Cluster:

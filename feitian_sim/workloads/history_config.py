@@ -20,7 +20,7 @@ class ScriptedOperation(StrictModel):
     """One operation of one client, started at its time or when the client's previous one has ended."""
 
     client: int = Field(ge=0, description="Number of the client, from 0.")
-    at: Duration = Field(description="Earliest time at which it begins.")
+    at: Duration = Field(description="Earliest time at which it starts.")
     op: str = Field(description="Name of the operation, one of those under ratios.")
     key: str = Field(description="Name of the file in the load's directory.")
     argument: str = Field(default="", description="Value to write, and its condition; default none.")
@@ -39,7 +39,7 @@ class HistoryLoad(Load):
     operations: int = Field(default=20, ge=0, description="Number of operations of each client (count); default 20.")
     until_answered: bool = Field(
         default=False,
-        description="Whether only answered operations count, so that clients go on until they have enough of them; "
+        description="Whether only answered operations count, so that clients continue until they have enough of them; "
         "default false.",
     )
     files: int = Field(default=3, ge=1, description="Number of files that the clients share (count); default 3.")

@@ -8,7 +8,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "workloads.dropped_count",
         "",
-        "Number of workloads.dropped facts: arrivals of open loads that were not begun.",
+        "Number of workloads.dropped facts: arrivals of open loads that were not started.",
         count("workloads.dropped"),
         label="arrivals dropped by loads",
         category="failure",

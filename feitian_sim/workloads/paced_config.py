@@ -79,7 +79,7 @@ class PacedLoad(Load):
         description="Closed load: the starts of its clients are spread evenly over this time; default 0s, all at "
         "once. Source: none.",
     )
-    stop: Duration | None = Field(default=None, description="No operation begins after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No operation starts after this time. Default: the end.")
     limit: int | None = Field(default=None, ge=1, description="Largest number of operations. Default: no limit.")
     max_in_flight: int = Field(
         default=10_000,
@@ -104,7 +104,7 @@ class PacedLoad(Load):
         if self.think is not None and self.arrival is not None:
             raise ValueError("think needs clients: an open load (arrival) has no clients that could pause")
         if self.ramp and self.arrival is not None:
-            raise ValueError("ramp needs clients: an open load (arrival) has no clients that could begin")
+            raise ValueError("ramp needs clients: an open load (arrival) has no clients that could start")
         if self.stop is not None and self.stop <= self.start:
             raise ValueError("stop must come after start")
         return self

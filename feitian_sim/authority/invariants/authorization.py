@@ -40,7 +40,7 @@ class NothingWithoutRight(Invariant):
     id = "ZG1"
     name = "zhongkui.no-unauthorized-operations"
     needs = ("attack",)
-    claim = "no operation is carried out without a valid capability for it"
+    claim = "no operation is executed without a valid capability for it"
 
     @on("zhongkui.attempt")
     def _tried(self, now_ns: int, fact: _Attempt) -> None:

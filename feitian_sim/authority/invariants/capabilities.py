@@ -153,7 +153,7 @@ class RightsModel:
                 return f"the machine has heard that {link.serial} is revoked"
             for subject in (link.subject, "*"):
                 if subject in kept and sum(change.version <= heard for change in kept[subject]) > link.epoch:
-                    return f"the machine has heard that the capabilities of {subject} are revoked"
+                    return f"the machine knows that the capabilities of {subject} are revoked"
         for change in kept.get(links[0].key, ()):
             if change.version <= heard and fact.clock_ns > change.asked_ns + self.rules.overlap_ns + self.rules.skew_ns:
                 return f"the key {change.key} was replaced at {change.asked_ns} ns, and the overlap is over"
@@ -250,7 +250,7 @@ class RefusalsAreJustified(Invariant):
     id = "ZG7"
     name = "zhongkui.no-false-denials"
     needs = ("attack",)
-    claim = "no call is refused whose capability is valid and covers it, by the server's clock with its tolerance"
+    claim = "no call is denied whose capability is valid and covers it, by the server's clock with its tolerance"
     remedy = "give the attack load `borderline` calls"
 
     def __init__(self, permissions: PermissionsAreJustified) -> None:

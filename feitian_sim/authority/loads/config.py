@@ -17,8 +17,8 @@ class KeyRotationLoad(Load):
     """An operator replaces the authority's key at intervals, from a client's machine."""
 
     kind: Literal["key-rotation"]
-    every: Duration = Field(gt=0, description="Interval between two orders, in time units.")
+    every: Duration = Field(gt=0, description="Interval between two rotations, in time units.")
     deadline: Duration = Field(
-        default=written("2s"), gt=0, description="Deadline of each order, in time units; default 2s. Source: chosen."
+        default=written("2s"), gt=0, description="Deadline of each request, in time units; default 2s. Source: chosen."
     )
-    stop: Duration | None = Field(default=None, description="No order is given after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No request is sent after this time. Default: the end.")

@@ -175,7 +175,7 @@ def refuse_idle_invariants(arena: Arena) -> None:
     idle = [one for one in known if one.is_among(written.invariants or ()) and one.id not in there]
     if idle:
         needs = "; ".join(f"{invariant.id} needs {' or '.join(invariant.needs)}" for invariant in idle)
-        text = f"check.invariants names some that have nothing to judge here ({needs}): add that, or leave them out"
+        text = f"check.invariants names some that have nothing to check here ({needs}): add that, or leave them out"
         raise ScenarioError(f"{arena.loaded.path}: {text}")
 
 

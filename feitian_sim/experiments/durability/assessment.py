@@ -162,7 +162,7 @@ class Assessment:
             is_short = self.horizon_ns < YEAR and math.inf > usual_s > self.horizon_s / _REPAIRS_IN_HORIZON
             if source.effect == "loss" and is_short:
                 raise ScenarioError(
-                    f"the horizon of {self.horizon_s / 3600:.3g} hours is too short for figures of a year: a repair "
+                    f"the horizon of {self.horizon_s / 3600:.3g} hours is too short for yearly metrics: a repair "
                     f"after {source.name} takes {usual_s / 3600:.3g} hours, and no method serves below "
                     f"{_REPAIRS_IN_HORIZON} times that; give a longer --horizon, or follow one failure with `feitian run`"
                 )

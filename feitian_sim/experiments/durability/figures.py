@@ -73,7 +73,7 @@ OF_RUNS = (
     Figure(
         "durability.usd_per_tb_year", "USD per usable TB and year", "",
         "Price of the cluster in a year over its usable terabytes, with full disks. By cluster.costs: machines and disks "
-        "over their life, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to the full "
+        "over their lifetime, and power at half load, as pangu.usd_per_tb_year; plus the repair traffic, scaled to the full "
         "cluster, if moved_tb_usd is set.",
     ),
 )  # fmt: skip

@@ -151,7 +151,7 @@ def apply(
         else:
             _check_same(folder, kept, loaded)
             if kept.gate is not None and not ask:
-                raise EnvironmentRefusal(f"a gate is open: go on with --step, or remove {folder} to begin anew")
+                raise EnvironmentRefusal(f"a gate is open: continue with --step, or remove {folder} to begin anew")
             if kept.gate is not None and not answers:
                 return Steered(folder, kept)
         return _run(source, folder, _with_answers(kept, answers), render, listener)
@@ -330,7 +330,7 @@ def _read(folder: Path) -> Kept:
     except EnvironmentRefusal as error:
         raise EnvironmentRefusal(f"{path}: results: {error}") from None
     except FileNotFoundError:
-        raise EnvironmentRefusal(f"{folder} has no rollout: begin one with feitian dayu apply FILE") from None
+        raise EnvironmentRefusal(f"{folder} has no rollout: start one with feitian dayu apply FILE") from None
     except (OSError, ValidationError) as error:
         reason = f"{error.errors()[0]['msg']}" if isinstance(error, ValidationError) else str(error)
         raise EnvironmentRefusal(f"{path} is damaged: {reason}; remove {folder} to begin anew") from None
@@ -349,7 +349,7 @@ def _check_same(folder: Path, kept: Kept, loaded: Loaded) -> None:
     found = list(_differences(kept.scenario, now, ()))[:3] or ["a file that it names has changed"]
     raise EnvironmentRefusal(
         f"{folder} is of another scenario than {loaded.path}: {'; '.join(found)}. Give that scenario again, remove the "
-        "folder to begin anew, or choose another with -o DIR"
+        "folder to start over, or choose another with -o DIR"
     )
 
 

@@ -39,7 +39,7 @@ class AttackLoad(Load):
     borderline: Arrival | None = Field(
         default=None,
         description="Rate of series of calls at the limits of real capabilities, from the start of the load on: just "
-        "before and after they begin, expire or are revoked, with one permission too few, on a path next to theirs. "
+        "before and after they start, expire or are revoked, with one permission too few, on a path next to theirs. "
         "Default: none.",
     )
     deadline: Duration = Field(
@@ -51,7 +51,7 @@ class AttackLoad(Load):
         "least twice the tolerance between clocks, in time units; default 10s. Source: longer than the "
         "machines need to learn of it.",
     )
-    stop: Duration | None = Field(default=None, description="No attempt begins after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No attempt starts after this time. Default: the end.")
 
     def problems(self, scope: LoadScope) -> list[str]:
         """See :class:`Load`."""

@@ -19,7 +19,7 @@ ATTACK_METRICS: tuple[Metric, ...] = (
     Metric(
         "zhongkui.unauthorised_count",
         "",
-        "Unauthorised requests that a server carried out (zhongkui.attempt: refused is empty).",
+        "Unauthorised requests that a server executed (zhongkui.attempt: refused is empty).",
         count(_ATTEMPT, if_any=_ATTEMPT, refused=""),
         label="successful attack requests",
         category="failure",

@@ -114,12 +114,12 @@ class MasterProcessConfig(StrictModel):
     attempts: int = Field(
         default=8,
         ge=1,
-        description="An application whose master has ended so often fails (count); default 8. Source: own assumption, "
+        description="An application fails after this many exits of its master (count); default 8. Source: own assumption, "
         "above YARN's yarn.resourcemanager.am.max-attempts of 2, since machines here are made to fail.",
     )
     start: DurationDistribution = Field(
         default=written("1.2s"),
-        description="From the order to start it until it runs, beside messages and decisions, in time units or a "
+        description="From the start command until it runs, beside messages and decisions, in time units or a "
         "distribution; default 1.2s. Source: VLDB 2014 sec. 5.2, a job's master is there 1.91 s after its submission.",
     )
 
@@ -139,26 +139,26 @@ class TuboConfig(StrictModel):
     )
     kill: DurationDistribution = Field(
         default=written("100ms"),
-        description="From the order to end a process until it is gone with its memory, in time units or a distribution; "
+        description="From the command to end a process until it is gone with its memory, in time units or a distribution; "
         "default 100ms. Source: own assumption.",
     )
     watch_every: Duration = Field(
         default=written("3s"),
         gt=0,
-        description="Between looks at the memory of processes; default 3s. Source: YARN's "
+        description="Interval between memory checks of processes; default 3s. Source: YARN's "
         "yarn.nodemanager.container-monitor.interval-ms.",
     )
     memory_slack: float = Field(
         default=1.0,
         ge=1,
-        description="A process is killed when it uses more than so many times the memory of its unit (ratio); default 1. "
+        description="A process is killed when it uses more than this many times the memory of its unit (ratio); default 1. "
         "Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
     )
     patience: Duration = Field(
         default=written("30s"),
         gt=0,
         description="How long workers wait for an allowance that does not come, and allowances for workers, before they "
-        "are given up; default 30s. Source: own assumption, above the way of a message that was lost twice.",
+        "are given up; default 30s. Source: own assumption, above the delay of a message that was lost twice.",
     )
     launch_timeout: Duration = Field(
         default=written("10s"),
@@ -180,7 +180,7 @@ class DisableConfig(StrictModel):
     window: Duration = Field(
         default=written("30m"),
         gt=0,
-        description="An application's mark counts for so long; default 30m. Source: own assumption.",
+        description="An application's mark counts for this long; default 30m. Source: own assumption.",
     )
     health: int = Field(
         default=40,
@@ -214,12 +214,12 @@ class FuxiBeatConfig(StrictModel):
         default=written("30s"),
         gt=0,
         description="Silence after which a machine is lost with all that ran there; default 30s. Source: VLDB 2014 "
-        "4.3.2 has a time-out; ten beats are an assumption.",
+        "4.3.2 has a timeout; ten beats are an assumption.",
     )
     scan: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="The FuxiMaster looks for silent machines at multiples of this; default 1s. Source: as Pangu's.",
+        description="The FuxiMaster scans for silent machines at multiples of this; default 1s. Source: as Pangu's.",
     )
     elide: bool = Field(
         default=True,
@@ -240,28 +240,28 @@ class FuxiConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="After so much silence another FuxiMaster is elected, in time units; default 6s. Source: as for "
+        description="Session timeout after which another FuxiMaster is elected, in time units; default 6s. Source: as for "
         "Pangu's masters.",
     )
     rebuild: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A new FuxiMaster that has not heard of every Tubo grants again after this, in time units; default "
+        description="A new FuxiMaster still missing reports of some Tubos resumes granting after this, in time units; default "
         "10s. Source: own assumption, three heartbeats.",
     )
     decision: Duration = Field(
         default=written("880us"),
-        description="Processor time of the FuxiMaster for an application's request that may lead to grants, in time "
+        description="CPU time of the FuxiMaster for an application's request that may lead to grants, in time "
         "units; default 880us. Source: VLDB 2014 sec. 5.2, 0.88 ms on average.",
     )
     offer: Duration = Field(
         default=written("880us"),
-        description="Processor time of the FuxiMaster for offering to others what a Tubo says is free, in time units; "
+        description="CPU time of the FuxiMaster for offering resources that a Tubo reports as free, in time units; "
         "default 880us. Source: as for decision.",
     )
     message: Duration = Field(
         default=written("20us"),
-        description="Processor time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
+        description="CPU time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
         "Pangu's master.",
     )
     decisions_at_once: int = Field(
@@ -281,19 +281,19 @@ class FuxiConfig(StrictModel):
         description="Deadline of a call in Fuxi; default 5s. Source: as Pangu's.",
     )
     retry: Duration = Field(
-        default=written("1s"), gt=0, description="What was not answered is sent again after this; default 1s."
+        default=written("1s"), gt=0, description="An unanswered call is retried after this; default 1s."
     )
     watch: Duration = Field(
         default=written("5m"),
         gt=0,
-        description="Deadline of a client's call that waits for the end of an application, after which it asks again, in "
-        "time units; default 5m. Source: own assumption, so long that most jobs are asked about once.",
+        description="Deadline of a client's call that waits for the end of an application, after which it retries, in "
+        "time units; default 5m. Source: own assumption, so long that most jobs need one call.",
     )
     watch_margin: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="So long before the deadline of a call that waits for something the FuxiMaster, or a package's "
-        "tracker, answers all the same, in time units; default 1s. Source: own assumption, far above the way of a "
+        description="This long before the deadline of a long poll the FuxiMaster, or a package's "
+        "tracker, answers all the same, in time units; default 1s. Source: own assumption, far above the latency of a "
         "message.",
     )
     drain: Duration = Field(

@@ -18,13 +18,13 @@ class BackupConfig(StrictModel):
     factor: float = Field(
         default=2.0,
         ge=1,
-        description="It has run so many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB 2014, "
+        description="It has run this many times the mean of the finished ones (ratio); default 2. Source: Fuxi, VLDB 2014, "
         "sec. 4.3.2, says several times.",
     )
     check_every: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Between looks for stragglers; default 5s. Source: a fraction of a runtime.",
+        description="Interval between checks for stragglers; default 5s. Source: a fraction of a runtime.",
     )
 
 
@@ -34,13 +34,13 @@ class BlacklistConfig(StrictModel):
     task_after: int = Field(
         default=3,
         ge=1,
-        description="A task avoids a machine on which so many of its instances or workers failed (count); default 3. "
+        description="A task avoids a machine on which this many of its instances or workers failed (count); default 3. "
         "Source: Fuxi, VLDB 2014, sec. 4.3.2, says a certain number; mapreduce.job.maxtaskfailures.per.tracker is 3.",
     )
     job_after: int = Field(
         default=1,
         ge=1,
-        description="The job avoids a machine that so many of its tasks avoid, and tells the FuxiMaster (count); default "
+        description="The job avoids a machine that this many of its tasks avoid, and notifies the FuxiMaster (count); default "
         "1. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
     most: Ratio = Field(
@@ -63,7 +63,7 @@ class ShuffleConfig(StrictModel):
     tries: int = Field(
         default=10,
         ge=1,
-        description="Output that could not be pulled so often counts as lost, and is made again (count); default 10. "
+        description="Output that fails this many pulls counts as lost, and is made again (count); default 10. "
         "Source: Hadoop, mapreduce.reduce.shuffle.maxfetchfailures.",
     )
     bundle_above: int = Field(
@@ -74,13 +74,13 @@ class ShuffleConfig(StrictModel):
     )
     window: Duration = Field(
         default=written("1s"),
-        description="Consumers of a rack that begin within this time share their bundles, in time units; default 1s. "
+        description="Consumers of a rack that start within this time share their bundles, in time units; default 1s. "
         "Source: small against the seconds to minutes of a bundle.",
     )
     retry: Duration = Field(
         default=written("2s"),
         gt=0,
-        description="A consumer asks again for output that is not there yet after this; default 2s. Source: a fraction "
+        description="A consumer retries output that is not ready yet after this; default 2s. Source: a fraction "
         "of an instance's time; Hadoop's reducers poll every second.",
     )
 
@@ -91,7 +91,7 @@ class JobConfig(StrictModel):
     snapshot_every: Duration = Field(
         default=written("5s"),
         description="At least this between two snapshots of a job, unless a task has just ended; default 5s. Source: own "
-        "assumption: Fuxi, VLDB 2014, sec. 4.3.1, writes on every change; what changes meanwhile is asked of workers.",
+        "assumption: Fuxi, VLDB 2014, sec. 4.3.1, writes on every change; later changes are recovered from workers.",
     )
     attempts: int = Field(
         default=4,
@@ -124,14 +124,14 @@ class JobConfig(StrictModel):
     stream_patience: Duration = Field(
         default=written("30s"),
         gt=0,
-        description="Producers that want workers in vain for so long take them from the consumers that stream from "
+        description="Producers that wait for workers for this long take them from the consumers that stream from "
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
     adopt_within: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A restarted JobMaster waits so long for machines to say what runs there; default 10s. Source: two "
+        description="A restarted JobMaster waits this long for machines to report their workers; default 10s. Source: two "
         "deadlines of a call.",
     )
     backup: BackupConfig = Field(default_factory=BackupConfig, description="Backup instances.")

@@ -36,8 +36,8 @@ class ServiceConfig(StrictModel):
     lease: Duration = Field(
         default=written("15s"),
         gt=0,
-        description="How long a worker may serve its partitions after it last asked its ServiceMaster, in time units; "
-        "default 15s. Source: own assumption, near Chubby's 12 s (OSDI 2006 sec. 2.8) and above the fail-over of a "
+        description="How long a worker may serve its partitions after it last renewed with its ServiceMaster, in time units; "
+        "default 15s. Source: own assumption, near Chubby's 12 s (OSDI 2006 sec. 2.8) and above the failover of a "
         "ServiceMaster, so that this interrupts no service.",
     )
     renew_every: Duration = Field(
@@ -72,7 +72,7 @@ class ServiceConfig(StrictModel):
     adopt_within: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A restarted ServiceMaster waits so long for machines to say what runs there, in time units; default "
+        description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; default "
         "10s. Source: as fuxi.jobs.adopt_within.",
     )
     attempts: int = Field(
@@ -84,16 +84,16 @@ class ServiceConfig(StrictModel):
     look_every: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Between looks at hot spots, in time units; default 5s. Source: own assumption, a little above "
+        description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a little above "
         "renew_every.",
     )
     settle: Duration = Field(
         default=written("15s"),
-        description="A partition that was split or moved is left alone for so long, in time units; default 15s. Source: "
+        description="A partition that was split or moved is left alone for this long, in time units; default 15s. Source: "
         "own assumption: some reports of its new load must have come.",
     )
     client: ServiceClientConfig = Field(
-        default_factory=ServiceClientConfig, description="How clients ask workers, and ask again."
+        default_factory=ServiceClientConfig, description="Timeouts and retries of clients."
     )
 
     @model_validator(mode="after")

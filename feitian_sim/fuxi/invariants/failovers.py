@@ -21,7 +21,7 @@ class HealthyOnesGoOn(Invariant):
     id = "FX8"
     name = "fuxi.failover-keeps-workers"
     needs = ("fuxi",)
-    claim = "no fail-over kills a healthy process, or starts a second master of an application beside a healthy one"
+    claim = "no failover kills a healthy process, or starts a second master of an application beside a healthy one"
     remedy = "a master must fail over while jobs run: choose the profile crash-heavy, or let the jobs run longer"
 
     def __init__(self) -> None:
@@ -130,7 +130,7 @@ class HealthyOnesGoOn(Invariant):
         self.evaluated += 1
         text = f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine}"
         if fact.why == "ended":
-            self.broken(now_ns, f"{text} was ended, and its application goes on")
+            self.broken(now_ns, f"{text} was ended while its application still runs")
         if fact.why == "replaced" and doubled:
             self.broken(now_ns, f"{text} was healthy and known, and {doubled}")
         if fact.why == "revoked" and not self._taken(fact):

@@ -92,7 +92,7 @@ class CommittedOnce(Invariant):
         if fact.life < job.life:
             # The successor has restored what was durable before; the fact of the commit may come late.
             if not was:
-                self.broken(now_ns, f"{text} by life {fact.life} of its master, after life {job.life} had taken over")
+                self.broken(now_ns, f"{text} by attempt {fact.life} of its master, after attempt {job.life} took over")
             return
         if was:
             self.broken(now_ns, f"{text}, and it had been committed before")
@@ -115,7 +115,7 @@ class CommittedOnce(Invariant):
         for task, count in job.instances.items():
             done = len(job.committed.get(task, ()))
             if done != count:
-                self.broken(now_ns, f"{fact.job} ended well with {done} of {count} instances of task {task} committed")
+                self.broken(now_ns, f"{fact.job} succeeded with {done} of {count} instances of task {task} committed")
 
 
 class InputsFirst(Invariant):
@@ -176,7 +176,7 @@ class DoneStaysDone(Invariant):
     def _work(self, now_ns: int, fact: trace_facts.WorkBegun) -> None:
         self.evaluated += 1
         if (fact.app, fact.piece) in self._begun:
-            self.broken(now_ns, f"{fact.piece} of {fact.app} was begun twice, now on {fact.machine}")
+            self.broken(now_ns, f"{fact.piece} of {fact.app} was started twice, now on {fact.machine}")
         self._begun[fact.app, fact.piece] = None
 
     @on("fuxi.job_started")
@@ -186,7 +186,7 @@ class DoneStaysDone(Invariant):
             return
         self.evaluated += 1
         for task, instance in job.missing:
-            self.broken(now_ns, f"life {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
+            self.broken(now_ns, f"master {job.life} of {fact.job} has forgotten instance {instance} of task {task}")
 
     @on("fuxi.app_ended")
     def _over(self, now_ns: int, fact: facts.AppEnded) -> None:

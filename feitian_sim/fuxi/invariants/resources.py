@@ -261,7 +261,7 @@ class ProcessesAreWatched(Invariant):
     def _ended(self, now_ns: int, fact: facts.ProcessEnded) -> None:
         self.evaluated += 1
         if self._there.pop(name_of(fact), 0) == 0 and self._crashed_ns.get(fact.machine) != now_ns:
-            self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended and was not there")
+            self.broken(now_ns, f"{fact.app}/{fact.unit}#{fact.worker} on {fact.machine} ended but was not running")
         self._late(now_ns, name_of(fact), self._over.pop(name_of(fact), now_ns))
 
     @on("hardware.machine_crashed")
@@ -281,7 +281,7 @@ class ProcessesAreWatched(Invariant):
         self.evaluated += 1
         if now_ns > due_ns + self._GONE_WITHIN_NS:
             machine, app, unit, worker = name
-            text = f"{app}/{unit}#{worker} on {machine} uses too much memory, and was there"
+            text = f"{app}/{unit}#{worker} on {machine} uses too much memory, and still ran"
             self.broken(now_ns, f"{text} {(now_ns - due_ns) / 1e9:.2f} s after its Tubo had found it")
 
     def at_end(self, now_ns: int) -> None:

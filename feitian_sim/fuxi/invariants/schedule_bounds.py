@@ -120,7 +120,7 @@ class NoFasterThanItsChain(Invariant):
     def _judge(self, now_ns: int, what: str, took_ns: int, least_ns: int) -> None:
         if took_ns < least_ns:
             took, least = f"{took_ns / 1e9:.6f} s", f"{least_ns / 1e9:.6f} s"
-            self.broken(now_ns, f"{what} {took} after its job began, and its chain takes {least}")
+            self.broken(now_ns, f"{what} {took} after its job started, but its chain takes {least}")
 
     @on("fuxi.app_ended")
     def _forgotten(self, now_ns: int, fact: facts.AppEnded) -> None:

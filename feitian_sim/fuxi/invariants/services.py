@@ -160,7 +160,7 @@ class RequestsAreAnswered(Invariant):
         self._is_served[place] = is_served or (fact.ok and self._is_served.get(place, False))
         self.evaluated += is_served
         if not fact.ok and fact.start_ns >= self._from_ns and _can_recover(core):
-            self.broken(now_ns, f"a request of {fact.load}, begun in a healthy core, failed after {fact.tries} tries")
+            self.broken(now_ns, f"a request of {fact.load}, sent in a healthy core, failed after {fact.tries} tries")
 
     @on("run.unfinished")
     def _open(self, now_ns: int, fact: kernel_unfinished.Unfinished) -> None:

@@ -18,7 +18,7 @@ class StoppedWorkersStayAway(Invariant):
     name = "fuxi.stopped-workers-stay-stopped"
     needs = ("fuxi",)
     surely_with = ("fuxi-jobs",)
-    claim = "no worker is launched or becomes ready after its Tubo has taken the order to stop it"
+    claim = "no worker is launched or becomes ready after its Tubo has accepted the command to stop it"
     remedy = "add a load of kind fuxi-jobs whose jobs end within the run"
 
     def __init__(self) -> None:

@@ -118,7 +118,7 @@ class InputConfig(StrictModel):
     """Files that a task reads from Pangu; its instances share their bytes in splits."""
 
     files: tuple[str, ...] = Field(
-        min_length=1, description="Paths in Pangu; ``*`` and ``?`` in the last part stand for any name."
+        min_length=1, description="Paths in Pangu; ``*`` and ``?`` in the last part are wildcards."
     )
     split: Size | None = Field(
         default=None,
@@ -136,9 +136,9 @@ class InputConfig(StrictModel):
     def _absolute(cls, value: tuple[str, ...]) -> tuple[str, ...]:
         for path in value:
             if not path.startswith("/") or path.endswith("/"):
-                raise ValueError(f"a path in Pangu begins with / and names a file: {path!r}")
+                raise ValueError(f"a path in Pangu starts with / and names a file: {path!r}")
             if any(mark in path.rpartition("/")[0] for mark in "*?"):
-                raise ValueError(f"* and ? stand in the last part of a path only: {path!r}")
+                raise ValueError(f"* and ? are allowed only in the last part of a path: {path!r}")
         return value
 
 
@@ -215,7 +215,7 @@ class TaskConfig(StrictModel):
     input: InputConfig | None = Field(default=None, description="Files that it reads; default none.")
     time: DurationDistribution = Field(
         default=written("0s"),
-        description="What an instance computes beside its bytes, in time units; default 0s. Source: to be measured.",
+        description="Compute time of an instance besides per-byte time, in time units; default 0s. Source: to be measured.",
     )
     times: tuple[Duration, ...] = Field(
         default=(), description="The same for each instance by number, in place of time. Source: a trace."
@@ -223,14 +223,14 @@ class TaskConfig(StrictModel):
     rate: Bandwidth | None = Field(
         default=None,
         gt=0,
-        description="Input that an instance computes through per time; default: no time for bytes. Source: measured.",
+        description="Rate at which an instance processes input; default: no time for bytes. Source: measured.",
     )
     sort: SortConfig | None = Field(
         default=None,
         description="How its instances sort what they read; default: they do not sort. Source: MapReduce, OSDI 2004, "
         "sec. 4.2 and 5.3.",
     )
-    output: OutputConfig = Field(default_factory=OutputConfig, description="What an instance leaves.")
+    output: OutputConfig = Field(default_factory=OutputConfig, description="The output of an instance.")
     workers: int | None = Field(
         default=None, ge=1, description="Workers at once (count); default: as many as instances. Source: the job."
     )
@@ -245,7 +245,7 @@ class TaskConfig(StrictModel):
         "be there within fuxi.tubo.launch_timeout of a worker's start; default: nothing. Source: F4.",
     )
     memory_used: Size | None = Field(
-        default=None, description="Memory that a worker really uses; default: a part of what it asks for. Source: F4."
+        default=None, description="Memory that a worker really uses; default: a fraction of its request. Source: F4."
     )
     normal_runtime: Duration = Field(
         default=written("0s"),

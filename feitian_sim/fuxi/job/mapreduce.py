@@ -27,7 +27,7 @@ class MapReduceConfig(StrictModel):
     reduce: TaskConfig = Field(description="The reduce task; it comes after the map task.")
     streaming: bool = Field(
         default=False,
-        description="Whether reduces start before all maps are done and pull what there is; default false. Source: "
+        description="Whether reduces start before all maps are done and pull available output; default false. Source: "
         "MapReduce, OSDI 2004, fig. 3, shuffles while maps run.",
     )
 
@@ -55,7 +55,7 @@ class MapReduceMergeConfig(StrictModel):
     left_reduce: TaskConfig = Field(description="Reduce task of the first lineage.")
     right_map: TaskConfig = Field(description="Map task of the second lineage.")
     right_reduce: TaskConfig = Field(description="Reduce task of the second lineage.")
-    merge: TaskConfig = Field(description="Joins what both reduce tasks leave.")
+    merge: TaskConfig = Field(description="Joins the outputs of both reduce tasks.")
 
     @field_validator("left_map", "left_reduce", "right_map", "right_reduce", "merge")
     @classmethod

@@ -292,7 +292,7 @@ JOB_METRICS: tuple[Metric, ...] = (
         "fuxi.job_slowdown_ratio",
         "",
         "fuxi.job_completion_s over the job's critical path (fuxi.job_ended: the longest path through its graph, each "
-        "task as long as its longest instance computes). A job that had not ended counts with 1, the least possible.",
+        "task as long as its longest instance computes). A job that had not ended counts with 1, the minimum.",
         _slowdown,
         label="job slowdown",
         category="level",
@@ -326,7 +326,7 @@ JOB_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.worker_start_s",
         "s",
-        "Mean time from the order to start a worker until it is ready, over all workers of jobs that ended after the "
+        "Mean time from a worker's start command until it is ready, over all workers of jobs that ended after the "
         "warm-up or had not ended (fuxi.job_ended, fuxi.job_open). Workers that were not ready at the end of the run "
         "count once they have taken longer than that mean; it is then a lower bound.",
         _worker_start,

@@ -68,7 +68,7 @@ class FuxiTraceLoad(Load):
     )
     on_bad_row: Literal["error", "drop"] = Field(
         default="error",
-        description="What to do with a row that cannot be read: refuse the file (error), or skip the row and count it "
+        description="What to do with a row that cannot be read: reject the file (error), or skip the row and count it "
         "(drop).",
     )
     window: TraceWindow = Field(
@@ -89,7 +89,7 @@ class FuxiTraceLoad(Load):
         ge=1,
         description="Number of instances of a task that ran one after the other on each worker (mean), in traces "
         "whose durations are those of whole tasks; an instance takes its share of the duration. Default "
-        "1: all ran at the same time, the most work that the trace can mean. Source: not in the traces; "
+        "1: all ran at the same time, the maximum work the trace can imply. Source: not in the traces; "
         "in production 2.6 (VLDB 2014, table 1).",
     )
     shortest: Duration = Field(

@@ -121,7 +121,7 @@ class SortJob(_Shape):
 
     kind: Literal["sort"]
     input: tuple[str, ...] = Field(
-        min_length=1, description="Files in Pangu; ``*`` and ``?`` in the last part stand for any name."
+        min_length=1, description="Files in Pangu; ``*`` and ``?`` in the last part are wildcards."
     )
     split: Size = Field(
         default=written("64MiB"), gt=0, description="Input of a map; default 64MiB. Source: OSDI 2004, sec. 5.3."
@@ -141,8 +141,8 @@ class SortJob(_Shape):
     )
     streaming: bool = Field(
         default=False,
-        description="Whether reduces begin to fetch data while maps run, as in MapReduce (OSDI 2004, fig. 3); default "
-        "false. Source: own choice: a simulated reduce fetches all outputs that it knows before it asks for more, so "
+        description="Whether reduces start to fetch data while maps run, as in MapReduce (OSDI 2004, fig. 3); default "
+        "false. Source: own choice: a simulated reduce fetches all known outputs before it requests more, so "
         "that with few maps for each disk all reduces wait for the same disks.",
     )
     sort: SortConfig = Field(default_factory=SortConfig, description="How maps and reduces sort; default: see each key.")

@@ -134,7 +134,7 @@ class Submissions:
         """Inconsistencies in the totals."""
         problems = []
         if self._asking < 0:
-            problems.append(f"load {self._name}: more jobs were answered than {self._count} that were begun")
+            problems.append(f"load {self._name}: more jobs were answered than the {self._count} submitted")
         if lost := self._lost():
             problems.append(f"load {self._name}: the FuxiMaster has lost {len(lost)} jobs that it kept: {lost[0]}")
         return problems
@@ -247,7 +247,7 @@ class FuxiTrace:
     def _nothing_runs(self, reading: TraceReading, duration_ns: int | None) -> str:
         files = ", ".join(self.config.file)
         if duration_ns is None or AFTER_THE_END not in self._account.dropped:
-            return f"load {self.name}: no machine has what any job of {files} asks for"
+            return f"load {self.name}: no machine has what any job of {files} requests"
         why = ", ".join(f"{count} {reason}" for reason, count in sorted(self._account.dropped.items()))
         times_ns = [reading.start_ns + job.arrive_ns for job in reading.jobs]
         config = self.config

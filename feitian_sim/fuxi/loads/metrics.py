@@ -138,7 +138,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.jobs_refused_count",
         "",
-        "Jobs of loads that the FuxiMaster refused (fuxi.load_account).",
+        "Jobs of loads that the FuxiMaster rejected (fuxi.load_account).",
         total(_ACCOUNT, "refused"),
         label="rejected jobs",
         category="failure",
@@ -167,7 +167,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.jobs_unaccounted_count",
         "",
-        "Jobs submitted by loads less those unanswered, refused, finished, failed and running (fuxi.load_account). 0 "
+        "Jobs submitted by loads less those unanswered, rejected, finished, failed and running (fuxi.load_account). 0 "
         "when every job is accounted for.",
         _unaccounted,
         label="unaccounted jobs",

@@ -39,7 +39,7 @@ class FuxiService:
         fuxi = context.cell(FuxiCell)
         nuwa = context.cell(NuwaCell)
         of = config.service.partitions
-        assert of is not None, "the configuration has looked"
+        assert of is not None, "the configuration checks this"
         self._bounds = [of.keys * place // of.count for place in range(of.count + 1)]
         self._chooser = Chooser(config.popularity)
         self._draws = context.stream(self.name, "requests", "key")
@@ -67,7 +67,7 @@ class FuxiService:
     def _submitted(self, number: int, answer: object) -> None:
         self._sim.unfinished.end(number)
         if not isinstance(answer, Submitted):
-            raise ScenarioError(f"load {self.name}: the service {self.config.service.name} is refused: {answer}")
+            raise ScenarioError(f"load {self.name}: the service {self.config.service.name} is rejected: {answer}")
 
     def _begin(self, worker: int, ended: Ended) -> None:
         config, draws = self.config, self._draws

@@ -47,7 +47,7 @@ class ScheduleConfig(StrictModel):
     preemption: str | dict[str, Any] = Field(
         default="latest",
         description="Order in which units of equal priority are preempted: an id, {kind: id, ...options}, or "
-        "file.py:Class; default latest. Source: the paper leaves it open; what began last has least to lose.",
+        "file.py:Class; default latest. Source: the paper leaves it open; the newest loses the least work.",
     )
     preempts: bool = Field(
         default=True,
@@ -58,13 +58,13 @@ class ScheduleConfig(StrictModel):
         default=True,
         description="Whether applications above their fair share give workers back, each between two instances, to those "
         "below; false: fairness only orders those that wait; default true; without effect under fifo. Source: "
-        "DRF, NSDI 2011, sec. 4: what a task has ended is given to the smallest share.",
+        "DRF, NSDI 2011, sec. 4: freed resources go to the smallest share.",
     )
     reclaim_every: Duration = Field(
         default=written("5s"),
         gt=0,
-        description="Time between two looks for applications above their fair share; in time units; default "
-        "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler looks every 0.5 s.",
+        description="Time between two checks for applications above their fair share; in time units; default "
+        "5s. Source: own assumption, below the time of an instance; YARN's fair scheduler checks every 0.5 s.",
     )
     adjust_every: Duration = Field(
         default=written("1m"),

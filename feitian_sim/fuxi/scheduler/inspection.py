@@ -148,7 +148,7 @@ def _check_unit(unit: Unit) -> None:
         f"{name}: `preferred_mask` is not that of `preferred_machines`"
     )
     assert all(count <= unit.held.get(machine, 0) for machine, count in unit.asked.items()), (
-        f"{name}: more is asked back than it holds: {unit.asked} of {unit.held}"
+        f"{name}: more is reclaimed than it holds: {unit.asked} of {unit.held}"
     )
     assert sum(unit.claimed.values()) <= unit.wanted, f"{name}: more is reserved for it than it wants"
 

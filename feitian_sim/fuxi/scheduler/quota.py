@@ -30,7 +30,7 @@ class QuotaGroupConfig(StrictModel):
     name: str = Field(description="The group's name.")
     minimum: Ratio = Field(
         default=0.0,
-        description="What the group gets whenever it asks (share of each resource of the cluster); default 0%. "
+        description="What the group is always guaranteed (share of each resource of the cluster); default 0%. "
         "Source: Fuxi, VLDB 2014, sec. 3.4: the minimum quota.",
     )
     maximum: Ratio = Field(

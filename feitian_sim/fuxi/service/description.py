@@ -77,20 +77,20 @@ class HotspotConfig(StrictModel):
     move_above: Frequency = Field(
         default=written("800/s"),
         gt=0,
-        description="A worker with more requests gives a partition away; default 800/s. Source: as split_above, 80 % of "
+        description="A worker with more requests sheds a partition; default 800/s. Source: as split_above, 80 % of "
         "a thread.",
     )
     imbalance: float = Field(
         default=2.0,
         ge=1,
-        description="A worker with more than so many times the mean gives a partition away (ratio); default 2. Source: "
+        description="A worker above this multiple of the mean load sheds a partition (ratio); default 2. Source: "
         "own assumption.",
     )
     merge_below: Frequency = Field(
         default=written("0/s"),
         ge=0,
         description="Merge threshold: neighbours that together have fewer requests are merged, until there are as many "
-        "partitions as at the beginning; default 0/s: never.",
+        "partitions as at the start; default 0/s: never.",
     )
 
     @field_validator("kind")
@@ -118,11 +118,11 @@ class PartitionsConfig(StrictModel):
         default=1,
         ge=1,
         le=MOST_PARTITIONS,
-        description="Partitions at the beginning, of the same width (count); default 1.",
+        description="Initial partitions, of the same width (count); default 1.",
     )
     bounds: tuple[bytes, ...] = Field(
         default=(),
-        description="First keys of the partitions at the beginning, in place of keys and count, for services that "
+        description="First keys of the initial partitions, in place of keys and count, for services that "
         "subsystems submit; the first one is empty. Default: by keys and count.",
     )
     most: int = Field(
@@ -140,7 +140,7 @@ class PartitionsConfig(StrictModel):
     commit_every: int = Field(
         default=1000,
         ge=1,
-        description="Checkpoint interval: writes to a partition after which its log begins anew, for a role without a "
+        description="Checkpoint interval: writes to a partition after which its log is rolled, for a role without a "
         "program of its own (count); default 1000. Source: own assumption, so that loading reads some hundred KB.",
     )
     hot: HotspotConfig = Field(default_factory=HotspotConfig, description="Hot spots.")
@@ -148,12 +148,12 @@ class PartitionsConfig(StrictModel):
     @model_validator(mode="after")
     def _consistent(self) -> PartitionsConfig:
         if self.bounds and (self.bounds[0] or list(self.bounds) != sorted(set(self.bounds))):
-            raise ValueError("bounds begin with the empty key and only grow")
+            raise ValueError("bounds start with the empty key and only grow")
         if not self.bounds and self.count > self.keys:
             raise ValueError(f"{self.keys} keys cannot be cut into {self.count} partitions")
         count = len(self.first_keys())
         if self.most < count:
-            raise ValueError(f"there are {count} partitions at the beginning, but at most {self.most} may be")
+            raise ValueError(f"there are {count} initial partitions, but the maximum is {self.most}")
         return self
 
     def first_keys(self) -> tuple[bytes, ...]:
@@ -194,7 +194,7 @@ class ServiceDescription(StrictModel):
     @classmethod
     def _named(cls, value: str) -> str:
         if _NAME.match(value) is None:
-            raise ValueError(f"a name has letters, digits, _ . - and begins with none of . and -: {value!r}")
+            raise ValueError(f"a name has letters, digits, _ . - and does not start with . or -: {value!r}")
         return value
 
     @model_validator(mode="after")

@@ -188,7 +188,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.owners_at_once_count",
         "",
-        "The most workers that served one key at the same instant (fuxi.partition_loaded, fuxi.partition_unloaded). 1 "
+        "The maximum number of workers that served one key at the same instant (fuxi.partition_loaded, fuxi.partition_unloaded). 1 "
         "when no key ever had two owners.",
         _owners,
         label="peak concurrent owners of a key",
@@ -241,7 +241,7 @@ SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
         "fuxi.writes_fenced_count",
         "",
-        "Times that a worker stopped serving a partition because a write was refused: another worker had taken over the "
+        "Times that a worker stopped serving a partition because a write was rejected: another worker had taken over the "
         "partition's log (fuxi.partition_unloaded with why=fenced).",
         count(_UNLOADED, if_any=_STARTED, why="fenced"),
         label="fenced partition owners",

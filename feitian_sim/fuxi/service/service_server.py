@@ -58,7 +58,7 @@ class ServiceServer(AppMasterServer):
         self._folders = PartitionFolders(self._sim, self._owner, self._pangu, self._app, host.config.retry)
 
     def _pangu(self) -> PanguClient:
-        assert self._host.pangu is not None, "a service with partitions is refused in a cell without Pangu"
+        assert self._host.pangu is not None, "a service with partitions is rejected in a cell without Pangu"
         return self._host.pangu(f"fuxi.service.{self._app}.{self._attempt}")
 
     def _plan(self, role: int) -> ServePlan | WorkerProgram | None:

@@ -156,7 +156,7 @@ class ReadsNeverGoBack(Invariant):
             # An answer at the same instant as the call may have come after the call.
             known = next((zxid for since_ns, zxid in reversed(told) if since_ns < fact.start_ns), 0)
             if fact.zxid < known:
-                text = f"{fact.owner} was shown {fact.path} as of slot {fact.zxid}, having been told of slot {known}"
+                text = f"{fact.owner} was shown {fact.path} as of slot {fact.zxid}, having already seen slot {known}"
                 self.broken(now_ns, text)
         self._note(told, now_ns, fact.zxid)
 
@@ -199,10 +199,10 @@ class NoticesInOrder(Invariant):
             return
         if watch.what != "below":
             if (fact.session, fact.number) in self._fired:
-                self.broken(now_ns, f"watch {fact.number} of {fact.owner} told twice of {fact.path}")
+                self.broken(now_ns, f"watch {fact.number} of {fact.owner} fired twice for {fact.path}")
             self._fired[fact.session, fact.number] = None
         if fact.zxid < self._last.get(fact.session, 0):
-            self.broken(now_ns, f"{fact.owner} was told of slot {fact.zxid} after slot {self._last[fact.session]}")
+            self.broken(now_ns, f"{fact.owner} was notified of slot {fact.zxid} after slot {self._last[fact.session]}")
         self._last[fact.session] = fact.zxid
 
 
@@ -234,7 +234,9 @@ class NoticeBeforeEffect(Invariant):
         path, since = self._open.get(fact.owner, {}).pop(fact.number, ("", 0))
         self.evaluated += bool(path)
         if path and not any(since < slot <= fact.zxid for slot in self._tree.model.changes.get(path, ())):
-            text = f"{fact.owner} was told that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
+            text = (
+                f"{fact.owner} was notified that {path} changed by slot {fact.zxid}, and nothing has since slot {since}"
+            )
             self.broken(now_ns, text)
 
     @on("nuwa.session_lost")
@@ -253,7 +255,7 @@ class NoticeBeforeEffect(Invariant):
             self.evaluated += 1
             changed = [slot for slot in self._tree.model.changes.get(path, ()) if since < slot <= fact.zxid]
             if changed:
-                text = f"{fact.owner} was shown {path} as of slot {fact.zxid} and never told of its change in slot"
+                text = f"{fact.owner} was shown {path} as of slot {fact.zxid} and never notified of its change in slot"
                 self.broken(now_ns, f"{text} {changed[0]}")
         asked = self._asked.get(fact.owner)
         if asked and asked[0][1] == fact.path and fact.op == "get":

@@ -26,7 +26,7 @@ class FreshReadsAreFresh(Invariant):
     id = "NW6a"
     name = "nuwa.no-stale-reads"
     needs = ("nuwa-history",)
-    claim = "a fresh read shows no state older than the last write that any client had been told of when it began"
+    claim = "a fresh read shows no state older than the last write acknowledged to any client when it started"
     remedy = "give the nuwa-history load more operations, so that it reads afresh"
 
     def __init__(self) -> None:
@@ -48,7 +48,7 @@ class FreshReadsAreFresh(Invariant):
                 self.broken(
                     now_ns,
                     f"{fact.op} {fact.path} of {fact.owner} shows slot {fact.zxid}, and slot {self._slots[known - 1]} "
-                    f"had been acknowledged before it began",
+                    f"had been acknowledged before it started",
                 )
 
 
@@ -87,6 +87,6 @@ class ReadsAskTheNewestLeader(Invariant):
         if own < newest:
             self.broken(
                 now_ns,
-                f"member {fact.member} of {fact.group}, elected under ballot {own}, allows a read that was asked after "
+                f"member {fact.member} of {fact.group}, elected under ballot {own}, allows a read that was requested after "
                 f"another was elected under ballot {newest}",
             )

@@ -156,7 +156,7 @@ class FoundAgain(_Names):
             return
         self.evaluated += 1
         if fact.error and not self._recoverable.why_not():
-            self.broken(now_ns, f"a call of {fact.server}, begun in a healthy core, ended as {fact.error}")
+            self.broken(now_ns, f"a call of {fact.server}, started in a healthy core, ended as {fact.error}")
 
     # Calls are spread over the servers
 

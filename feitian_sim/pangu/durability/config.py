@@ -37,7 +37,7 @@ class DurabilityConfig(StrictModel):
     horizon: Duration | None = Field(
         default=None,
         gt=0,
-        description="Time over which failures are followed; figures for a year are means over it; default: the duration "
+        description="Time over which failures are followed; annual values are means over it; default: the duration "
         "of the scenario, one year at least. Source: durability is stated for a year.",
         examples=["10year"],
     )

@@ -135,7 +135,7 @@ class FlushedBlocksAreHeld(Invariant):
     id = "PG23"
     name = "pangu.flushed-blocks-durable"
     needs = ("block-history",)
-    claim = "each sound replica that counts has the last flushed write of every block on its disk, or a later one"
+    claim = "each intact, current replica has the last flushed write of every block on its disk, or a later one"
     remedy = "let the block-history load write and flush"
 
     def __init__(self, reads: BlocksAreAsWritten) -> None:

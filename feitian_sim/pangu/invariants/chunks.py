@@ -48,7 +48,7 @@ class OnePrimary(Invariant):
         self.evaluated += 1
         until_ns = self._until.get((fact.chunk, fact.version), 0)
         if now_ns >= until_ns:
-            text = f"{fact.server} began a write of chunk {fact.chunk}, version {fact.version}"
+            text = f"{fact.server} started a write of chunk {fact.chunk}, version {fact.version}"
             self.broken(now_ns, f"{text}, {now_ns - until_ns} ns after its lease had expired")
 
     @on("pangu.stored")

@@ -100,8 +100,8 @@ class _Drops(Invariant):
         # A move exchanges one copy for another, also of a chunk that has lost a third one meanwhile.
         if left < order.wanted and not (is_moved and flaws.get(move.target) == ""):
             kept = ", ".join(f"{server} ({flaw or 'counts'})" for server, flaw in flaws.items()) or "none"
-            text = f"the master orders {order.server} to drop a good copy of chunk {order.chunk}"
-            self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on living servers: {kept}")
+            text = f"the master commands {order.server} to drop a good copy of chunk {order.chunk}"
+            self.broken(now_ns, f"{text}, with {left} of {order.wanted} left on live servers: {kept}")
 
     def _flaw(self, server: str, order: trace_facts.DropOrdered, disks: trace_facts.DropSurveyed) -> str:
         """Why the master must know that it cannot rely on the replica of a server; empty if it may."""
@@ -170,4 +170,4 @@ class PiecesStay(_Drops):
         self.evaluated += 1
         if fact.is_last and fact.missing > 1 and not self._harmed_beside(fact):
             text = f"{fact.server} drops the last good copy of chunk {fact.chunk}"
-            self.broken(now_ns, f"{text}: its stripe lacks {fact.missing} pieces")
+            self.broken(now_ns, f"{text}: its stripe is missing {fact.missing} pieces")

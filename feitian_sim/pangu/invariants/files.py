@@ -298,7 +298,7 @@ class FilesAreServedAgain(Invariant):
             return
         self.evaluated += 1
         if fact.outcome != "ok":
-            self.broken(now_ns, f"{what} of {fact.client}, begun in a healthy core, failed: {fact.result}")
+            self.broken(now_ns, f"{what} of {fact.client}, started in a healthy core, failed: {fact.result}")
 
     @on("pangu.operation")
     def _ended(self, now_ns: int, fact: facts.Operation) -> None:
@@ -308,4 +308,6 @@ class FilesAreServedAgain(Invariant):
             return
         self.evaluated += 1
         if not fact.ok:
-            self.broken(now_ns, f"{fact.op} {fact.path} of {fact.client}, begun in a healthy core, failed: {fact.error}")
+            self.broken(
+                now_ns, f"{fact.op} {fact.path} of {fact.client}, started in a healthy core, failed: {fact.error}"
+            )

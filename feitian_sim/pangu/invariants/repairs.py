@@ -21,7 +21,7 @@ class LostCopiesAreReplaced(Invariant):
     id = "PG3c"
     name = "pangu.unreachable-replicas-replaced"
     needs = ("pangu",)
-    claim = "with a healthy core, the replicas and pieces of a server that stays cut off are made anew on others"
+    claim = "with a healthy core, the replicas and pieces of a server that stays cut off are re-created on others"
     remedy = "a chunk server must stay cut off in the second phase: allow check.budget.servers_down: 1"
     when: ClassVar[When] = "liveness"
 

@@ -28,7 +28,7 @@ class ReplicasHoldThePromise(Invariant):
     id = "PG21"
     name = "pangu.replicas-match-writes"
     needs = _PANGU
-    claim = "a sound replica holds only bytes that clients sent, and one that counts has the acknowledged ones in place"
+    claim = "an intact replica holds only bytes that clients sent, and a current one has the acknowledged ones in place"
     remedy = "add a load of kind write or append"
 
     def __init__(self, reads: ReadsAreAsWritten) -> None:

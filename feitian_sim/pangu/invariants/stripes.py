@@ -78,7 +78,7 @@ class PiecesComeBack(Invariant):
             return
         elif fact.missing:
             self.broken(
-                now_ns, f"stripe {fact.stripe} lacks chunks {fact.missing}, with {fact.living_servers} servers up"
+                now_ns, f"stripe {fact.stripe} is missing chunks {fact.missing}, with {fact.living_servers} servers up"
             )
         elif len({*servers}) < len(servers):
             self.broken(now_ns, f"two pieces of stripe {fact.stripe} are on one machine: {fact.servers}")

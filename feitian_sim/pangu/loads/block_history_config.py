@@ -35,12 +35,12 @@ class BlockHistoryLoad(Load):
         ge=0,
         le=1,
         description="Share of turns that end as if the client had died: it forgets what is not flushed, and closes "
-        "nothing. Half of these clients wake up later and go on, when another one may have the file; default 0.",
+        "nothing. Half of these clients wake up later and resume, when another one may have the file; default 0.",
     )
     away: DurationDistribution = Field(
         default=written("2m"), description="For how long such a client is silent; default 2m, as pangu.writer_lease."
     )
-    stop: Duration | None = Field(default=None, description="No turn begins after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No turn starts after this time. Default: the end.")
 
     @model_validator(mode="after")
     def _whole_blocks(self) -> BlockHistoryLoad:

@@ -30,7 +30,7 @@ class ClientLoad(PacedLoad):
     traffic_class: TrafficClass = Field(
         default="normal",
         alias="class",
-        description="Class of its transfers on disks and network cards: online, normal or background (no unit); default "
+        description="Class of its transfers on disks and NICs: online, normal or background (no unit); default "
         "normal. Source: set by the experiment; cluster.sharing has the weights.",
     )
 
@@ -135,7 +135,7 @@ class LogHistoryLoad(Load):
         default=written("4KiB"), description="Size of a record; default 4KiB. Source: a page, as databases log them."
     )
     outstanding: int = Field(
-        default=4, ge=1, description="Appends of a writer under way at once (count); default 4. Source: a group commit."
+        default=4, ge=1, description="Appends of a writer in flight at once (count); default 4. Source: a group commit."
     )
     think: DurationDistribution = Field(
         default=written("10ms"), description="Pause before the next append after one has ended; default 10ms."
@@ -159,7 +159,7 @@ class FileHistoryRatios(StrictModel):
     write: float = weight("creations with content, as a snapshot of a file of file_size")
     snapshot: float = weight("snapshots under another name")
     truncate: float = weight("truncations to a drawn size")
-    size: float = weight("questions for the size")
+    size: float = weight("queries of the size")
     read: float = weight("reads of a whole file")
     undelete: float = weight("deleted files brought back, which needs pangu.reclaim_after")
     open: float = weight("files opened to be written to alone")

@@ -70,7 +70,7 @@ class FileLoad:
         limit = self.config.limit
         if self.in_flight < 0 or (limit is not None and self.begun + self.dropped > limit):
             problems.append(
-                f"load {self.name}: {self.begun} begun, {self.succeeded} succeeded, {self.failed} failed, "
+                f"load {self.name}: {self.begun} started, {self.succeeded} succeeded, {self.failed} failed, "
                 f"{self.dropped} dropped do not add up"
             )
         if self._reported < self.succeeded:

@@ -27,7 +27,7 @@ class LazyRebalance(Rebalancer):
     margin: Ratio = Field(
         default=0.05,
         ge=0,
-        description="So much emptier than all servers together must a server be to be preferred (a share of its "
+        description="How much emptier than the whole cluster a server must be to be preferred (a share of its "
         "capacity); default 5%. Source: a few chunks beyond the noise of random placement.",
     )
 

@@ -63,19 +63,19 @@ class DiskBalance(StrictModel):
         default=0.1,
         gt=0,
         le=1,
-        description="A disk's use may differ by so much (a share of its capacity, no unit) from that of all disks of "
+        description="A disk's use may differ by this much (a share of its capacity, no unit) from that of all disks of "
         "its server; default 0.1. Source: dfs.disk.balancer.plan.threshold.percent of HDFS, 10 %.",
     )
     bandwidth: Bandwidth = Field(
         default=written("10MB/s"),
         gt=0,
-        description="Most that a server may move between its disks; default 10MB/s. Source: "
+        description="Bandwidth limit of moves between a server's disks; default 10MB/s. Source: "
         "dfs.disk.balancer.max.disk.throughputInMBperSec of HDFS.",
     )
     interval: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="A server looks at its disks so often; default 1m. Source: as pangu.rebalance.interval.",
+        description="How often a server checks its disks; default 1m. Source: as pangu.rebalance.interval.",
     )
 
 
@@ -86,12 +86,12 @@ class Rebalancer(StrictModel):
     interval: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="The master asks for moves so often; default 1m. Source: mgr/balancer/sleep_interval of Ceph, 60 s.",
+        description="How often the master plans moves; default 1m. Source: mgr/balancer/sleep_interval of Ceph, 60 s.",
     )
     bandwidth: Bandwidth = Field(
         default=written("100MB/s"),
         gt=0,
-        description="Most that all moves of one server may take together, in and out; default 100MB/s. Source: "
+        description="Bandwidth limit of all moves of one server, in and out; default 100MB/s. Source: "
         "dfs.datanode.balance.bandwidthPerSec of HDFS 3.",
     )
     per_server: int = Field(

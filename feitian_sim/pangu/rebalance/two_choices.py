@@ -29,7 +29,7 @@ class TwoChoicesRebalance(Rebalancer):
     threshold: Ratio = Field(
         default=0.05,
         gt=0,
-        description="A server gives while it is so much above the mean use (a share of capacity); default 5%. Source: "
+        description="A server sheds data while it is this much above the mean use (a share of capacity); default 5%. Source: "
         "half of the HDFS balancer's, since only one side is bounded.",
     )
 

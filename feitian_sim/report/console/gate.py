@@ -40,7 +40,7 @@ def gate_document(steered: Steered, plan: Sequence[Batch]) -> dict[str, Any]:
         # Expectations cover the whole run, which has not ended.
         found["expectations"] = []
     rollout = {
-        "title": f"Rollout: {last.what}" if kept.rollouts else "No rollout has begun before the end of the run",
+        "title": f"Rollout: {last.what}" if kept.rollouts else "No rollout started before the end of the run",
         "outcome": "waits at a gate" if kept.gate is not None else last.outcome.replace("-", " "),
         "found": kept.gate is not None and bool(kept.gate.found),
         "tone": _TONES.get(last.outcome, ""),
@@ -74,7 +74,7 @@ def _step_view(run: StoredRun, rollout: RolloutHistory, begun: Sequence[BatchHis
             rows.append((run.machines[name], batch.ordered_s, _IN_STEP))
             if end_s is not None:
                 rows.append((run.machines[name], end_s, _BACK if batch.is_back else _HAS_MORE if left[name] else _DONE))
-    about = "Where each machine stands in the plan of the last rollout."
+    about = "Progress of each machine in the plan of the last rollout."
     return View("step", "Step", about, {"": listed_changes(rows)}, _STEP_CATEGORIES)
 
 

@@ -64,7 +64,7 @@ class _Operator:
         if answer not in get_args(Answer) or not isinstance(digest, str):
             return {"error": f"Send the digest of the run, and one of the answers {', '.join(get_args(Answer))}."}, 400
         if not self._answering.acquire(blocking=False):
-            return {"error": "Another answer is being carried out. Look at what it leads to first."}, 409
+            return {"error": "Another answer is being applied. Check its result first."}, 409
         try:
             self._done_ratio = 0.0
             found = apply(self._source, (answer,), self._render, self._tell, ask=True, seen=digest)  # type: ignore[arg-type]

@@ -45,7 +45,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     """Pages per second by name and those with an error, percentiles of their latency, and instances by version and
     state."""
     if not any(run.count(_PAGE) for run in evidence.runs):
-        return Omitted("no user has asked for a page: there is no ace.page")
+        return Omitted("no user has requested a page: there is no ace.page")
     windows = percentile_windows(evidence, min(run.count(_PAGE) for run in evidence.runs))
     curves = percentile_curves(evidence.runs, _pages, windows)
     sheet = Sheet([1.3, *[1.5] * bool(curves), 1.3], width_in)

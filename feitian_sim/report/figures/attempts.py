@@ -56,12 +56,12 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
             left += counted
         panel.axes.set_yticks(places, kinds)
         panel.axes.invert_yaxis()
-        panel.axes.set_xlabel("attempts refused, by reason")
+        panel.axes.set_xlabel("attempts rejected, by reason")
     total = int(sum(sum(by_reason.values()) for by_reason in found.values()))
     through = sum(by_reason.get(_THROUGH, 0) for by_reason in found.values())
     return sheet.finish(
         "attempts",
-        "What was tried, and why it was refused",
+        "Attack attempts, and why they were rejected",
         f"{total} attempts of a compromised machine by kind, each bar split by the reason that the server gave; "
         f"{through} were let through.",
     )

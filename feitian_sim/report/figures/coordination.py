@@ -106,5 +106,5 @@ def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         f"Reads and writes of Nuwa's clients that succeeded, in windows of {format_seconds(window_s)}; below, the "
         "longest of those that ended in each window, from the request to the answer, all retries included. A triangle at "
-        "the end: the oldest of those that nobody had answered, if older than a window." + runs_words(evidence)
+        "the end: the oldest unanswered operation, if older than a window." + runs_words(evidence)
     )

@@ -93,7 +93,7 @@ def _refused(run: Tables, windows: Floats) -> Floats:
 
 
 _CAPTION = (
-    "Hosts that are there, and those that have instances; instances that have a host; shares of all hosts' virtual "
+    "All hosts, and those that have instances; instances that have a host; shares of all hosts' virtual "
     "processors and memory that instances have, and that are stranded: free on hosts where the next instance would find "
-    "no room; instances that were down although their users had not stopped them; refused requests for an instance."
+    "no room; instances that were down although their users had not stopped them; rejected requests for an instance."
 )

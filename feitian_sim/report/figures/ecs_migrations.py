@@ -57,7 +57,7 @@ def _rounds(sheet: Sheet, run: Tables, moved: dict[str, Column]) -> None:
     panel.least_named = 1
     panel.axes.set_ylim(bottom=0)
     panel.axes.set_xlim(left=0)
-    panel.axes.set_xlabel(f"time since the migration began ({scale.unit})")
+    panel.axes.set_xlabel(f"time since the migration started ({scale.unit})")
 
 
 def _left(run: Tables, moved: dict[str, Column]) -> Series:
@@ -87,7 +87,7 @@ def _durations(sheet: Sheet, down_s: Floats, took_s: Floats) -> None:
 
 
 _CAPTION = (
-    "Memory that a live migration has left to copy at the beginning of each round, for a few migrations from the "
+    "Memory that a live migration has left to copy at the start of each round, for a few migrations from the "
     "shortest to the longest; those with as many rounds and the same pause are shown once. A triangle: the instance is "
     "paused, and the rest follows. Below, the share of migrations that took less than a time, and of those that paused "
     "their instance for less; without those that failed."

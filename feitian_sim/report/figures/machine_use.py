@@ -92,5 +92,5 @@ def _shares(
 def _caption(evidence: Evidence) -> str:
     return (
         "Share in use of all sampled machines of a kind together: cores and memory that processes hold, GPUs, disk "
-        "space, and what bulk transfers carry over the network cards, in and out." + runs_words(evidence)
+        "space, and what bulk transfers carry over the NICs, in and out." + runs_words(evidence)
     )

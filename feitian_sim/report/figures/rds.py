@@ -63,5 +63,5 @@ def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "Transactions that have committed, by kind, and those that were given up; percentiles of how long a commit took "
         f"that was answered in each window of {format_seconds(window_s)}, until its record was durable wherever it must "
-        "be; the lag of read replicas as they say themselves." + runs_words(evidence)
+        "be; the self-reported lag of read replicas." + runs_words(evidence)
     )

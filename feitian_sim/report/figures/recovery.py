@@ -15,7 +15,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     """Panels of redundancy, repair throughput and clients' throughput, for those that have data."""
     at_risk, cloned, load = bool(levels(evidence)), repaired(evidence), bool(moving(evidence))
     if not at_risk and not cloned:
-        return Omitted("no chunk lacked a replica in any sample, and nothing was repaired")
+        return Omitted("no chunk was under-replicated in any sample, and nothing was repaired")
     # Short repairs in a long run fall between two samples of redundancy: then the master's backlog is shown instead.
     panels = 1 + cloned + load
     sheet = Sheet([1.3] * panels if panels > 1 else [2.3], width_in)
@@ -33,7 +33,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
 
 
 def _caption(evidence: Evidence, at_risk: bool, with_twin: bool) -> str:
-    risk = "chunks that miss replicas" if at_risk else "replicas that the master had to restore (the most in a window)"
+    risk = "chunks that miss replicas" if at_risk else "replicas that the master had to restore (maximum per window)"
     text = f"From fault to full redundancy: {risk}, bytes cloned per second, and what the clients got meanwhile."
     if with_twin and evidence.twin is not None:
         text += " Grey: the same scenario and seed without its faults."

@@ -21,7 +21,7 @@ _LOG_RANGE = 50.0
 def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing | Omitted:
     """Chunks by number of missing replicas."""
     if not levels(evidence):
-        return Omitted("no chunk lacked a replica in any sample")
+        return Omitted("no chunk was under-replicated in any sample")
     sheet = Sheet([2.3], width_in)
     with paper_style():
         redundancy_panel(sheet, evidence)

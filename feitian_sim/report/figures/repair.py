@@ -68,7 +68,7 @@ def caption(evidence: Evidence) -> str:
     window_s = float(window_edges(evidence)[1])
     return (
         f"Bytes of finished clones per second in windows of {format_seconds(window_s)}, each clone spread evenly from "
-        "its start to its end. Replicas to restore: the most in each window that the master had queued and that were not "
+        "its start to its end. Replicas to restore: the peak in each window that the master had queued and that were not "
         "yet restored; clones running: as sampled." + runs_words(evidence)
     )
 

@@ -80,7 +80,7 @@ def draw(evidence: Evidence, width_in: float, with_twin: bool = True) -> Drawing
     for verdict, (marker, colour) in _GATES.items():
         times_s = [gate["time_s"] for gate in judged if gate["verdict"] == verdict]
         draw_instants(sheet, f"gate: {verdict}", times_s, marker, colour)
-    return sheet.finish("rollout", "Versions and what users feel", _caption(evidence, float(windows[1])))
+    return sheet.finish("rollout", "Versions and user impact", _caption(evidence, float(windows[1])))
 
 
 # Versions
@@ -170,6 +170,6 @@ def _caption(evidence: Evidence, window_s: float) -> str:
     return (
         "The processes of each module by the version that is installed, as shares of its row; above it the gates, by "
         "what was decided. Below, the largest latency of users' operations that ended in each window of "
-        f"{format_seconds(window_s)}, all tries included; machines that did not answer, without which rollouts go on; "
-        "operations that failed for good." + runs_words(evidence)
+        f"{format_seconds(window_s)}, all tries included; machines that did not answer, which rollouts skip; "
+        "operations that failed permanently." + runs_words(evidence)
     )

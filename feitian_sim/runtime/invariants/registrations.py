@@ -162,7 +162,7 @@ class NodesComeBack(Promises):
     id = "DY6"
     name = "dayu.offline-nodes-catch-up"
     needs = ("dayu",)
-    claim = "with a healthy core, a machine that was away is brought up to date, and Dayu counts it as back"
+    claim = "with a healthy core, a machine that was offline is brought up to date, and Dayu counts it as back"
 
     def __init__(self, core: Core) -> None:
         super().__init__(core)
@@ -189,7 +189,7 @@ class NodesComeBack(Promises):
         nodes = core.running("dayu.node")
         for machine, steps in self._away.items():
             if machine in nodes and core.can_lead("dayu.source") and not self._is_needed(machine):
-                yield Open((machine, steps), f"{machine} answers, and Dayu counts it as away")
+                yield Open((machine, steps), f"{machine} answers, and Dayu counts it as offline")
 
     def _is_needed(self, machine: str) -> bool:
         """Whether a group would lose its majority in the core without this machine."""

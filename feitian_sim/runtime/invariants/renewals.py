@@ -148,7 +148,7 @@ class LeasesAreRenewed(Invariant):
     name = "runtime.leases-renewed"
     needs = ("nuwa",)
     surely_with = ("pangu", "fuxi")
-    claim = "in a core that has been healthy for the bound, no lease, session or registration of a living process expires"
+    claim = "in a core that has been healthy for the bound, no lease, session or registration of a live process expires"
     remedy = "the run must last check.converge longer than its last fault or upgrade"
     when: ClassVar[When] = "liveness"
 

@@ -13,13 +13,13 @@ class UnpackConfig(StrictModel):
     ratio: float = Field(
         default=3.15,
         ge=0,
-        description="Bytes on the disk for each byte of a package; 0: it is used as it has come (ratio); default 3.15. "
+        description="Bytes on the disk for each byte of a package; 0: it is used without unpacking (ratio); default 3.15. "
         "Source: own measurement, gzip -6 of 514 MB of shared libraries and Python.",
     )
     rate: Bandwidth = Field(
         default=written("200MB/s"),
         gt=0,
-        description="Bytes unpacked in a time, in bandwidth units; default 200MB/s. Source: own measurement of the same "
+        description="Unpacking throughput, in bandwidth units; default 200MB/s. Source: own measurement of the same "
         "with gzip 1.12, 194 MB/s on one core.",
     )
 
@@ -29,13 +29,13 @@ class SpreadConfig(StrictModel):
 
     peers: bool = Field(
         default=True,
-        description="Whether machines hand pieces to each other; else each reads all of it from the source; default "
+        description="Whether machines exchange pieces peer to peer; else each reads all of it from the source; default "
         "true. Source: Dragonfly (Alibaba, 2015).",
     )
     piece: Size = Field(
         default=written("16MiB"),
         gt=0,
-        description="What is handed on at a time, in size units: a machine sends a piece on when it has all of it; "
+        description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 16MiB. Source: own assumption; Dragonfly has 4 MiB, which is four times as many events.",
     )
     at_once: int = Field(
@@ -64,7 +64,7 @@ class SpreadConfig(StrictModel):
     forget: Duration = Field(
         default=written("10m"),
         gt=0,
-        description="A tracker without requests for so long is forgotten, in time units; default 10m. "
+        description="Idle time after which a tracker is dropped, in time units; default 10m. "
         "Source: own assumption, far above what a package takes to spread.",
     )
 
@@ -78,7 +78,7 @@ class OneSourceSpreadConfig(SpreadConfig):
     piece: Size = Field(
         default=written("32MiB"),
         gt=0,
-        description="What is handed on at a time, in size units: a machine sends a piece on when it has all of it; "
+        description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 32MiB. Source: own measurement; at 10 Gbit/s the tracker of 1,000 machines cannot take in the messages "
         "for smaller pieces.",
     )

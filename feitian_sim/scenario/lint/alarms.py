@@ -40,7 +40,7 @@ def rules_have_figures(draft: Draft) -> Iterator[Problem]:
         for key, figure in named:
             if figure not in FIGURES and not _is_given(figure, parts):
                 known = [*FIGURES, *(name for name in GAUGES if _is_given(name, parts))]
-                message = f"nobody reports the figure {figure!r}{suggestion(figure, known)}"
+                message = f"no process reports the metric {figure!r}{suggestion(figure, known)}"
                 yield draft.problem((*_RULES, place, key), message)
             elif subject_of(figure) not in ("machine", subject_of(rule.figure)):
                 message = f"{figure} is of each {subject_of(figure)}, and {rule.figure} of each {subject_of(rule.figure)}"

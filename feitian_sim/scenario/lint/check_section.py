@@ -41,7 +41,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
         )
         yield draft.problem(
             ("check", "converge"),
-            f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to judge: "
+            f"faults_until {until_s:g}s and converge {converge_s:g}s together must leave time before the end to check: "
             f"make duration ({duration_s:g}s) longer than {until_s + converge_s:g}s, or one of them shorter",
         )
     if check.liveness is not None:
@@ -52,7 +52,7 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
         safety = ids_and_names(safety_invariants(scenario.subsystems))
         named = ids if check.invariants is None else check.invariants
         if check.liveness.after >= scenario.duration and any(id_ not in safety for id_ in named):
-            text = "the run is over before the core is healed, so no recovery is judged: make it less than duration"
+            text = "the run is over before the core is healed, so no recovery is checked: make it less than duration"
             yield draft.problem(("check", "liveness", "after"), text)
     # The smallest group tolerates the fewest failures, so a budget that suits it suits all.
     for members, role in sorted((members, role) for role, members in log_sizes(scenario).items()):

@@ -83,7 +83,7 @@ def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
         return
     for order, last in plans.too_soon:
         message = (
-            f"Dayu refuses this unless the rollout of dayu.orders[{last.order}] ends early: that takes "
+            f"Dayu rejects this unless the rollout of dayu.orders[{last.order}] ends early: that takes "
             f"{format_duration(last.least_ns)} at least"
         )
         yield draft.problem(("dayu", "orders", order, "at"), message)

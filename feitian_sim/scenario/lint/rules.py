@@ -464,7 +464,7 @@ def ramps_end_in_time(draft: Draft) -> Iterator[Problem]:
         ends = min(duration, getattr(load, "stop", None) or duration)
         if ramp and draft.sound(("duration",)) and load.start + ramp > ends > load.start:
             share = (ends - load.start) / ramp
-            message = f"the load ends at {format_duration(ends)}, when {share:.0%} of its clients have begun"
+            message = f"the load ends at {format_duration(ends)}, when {share:.0%} of its clients have started"
             yield draft.problem((*path, "ramp"), message)
 
 

@@ -105,7 +105,7 @@ def groups_admit(draft: Draft) -> Iterator[Problem]:
             message = f"user {application.user!r} is not among the users of quota group {name!r}"
         else:
             continue
-        yield draft.problem(where, f"would be refused: {message}")
+        yield draft.problem(where, f"would be rejected: {message}")
 
 
 def groups_have_room(draft: Draft) -> Iterator[Problem]:
@@ -214,7 +214,7 @@ def requests_begin_in_time(draft: Draft) -> Iterator[Problem]:
     for path, load in draft.items("load"):
         warm = getattr(load, "warm", 0)
         if draft.sound(("duration",)) and load.start < duration <= load.start + warm:
-            message = f"requests begin so long after start, when the run of {format_duration(duration)} is over"
+            message = f"requests begin this long after start, when the run of {format_duration(duration)} is over"
             yield draft.problem((*path, "warm"), message)
 
 

@@ -117,7 +117,7 @@ def _yaml_message(error: MarkedYAMLError) -> str:
     if "maximum depth" in problem:
         return f"nested deeper than {DEPTH_MOST} levels"
     if "undefined alias" in problem:
-        return f"{problem}: no anchor (&name) of this name stands before it"
+        return f"{problem}: no anchor (&name) of this name comes before it"
     hint = ""
     if "'\\t'" in problem:
         hint = ": indent with spaces, not tabs"

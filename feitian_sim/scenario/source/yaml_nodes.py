@@ -117,7 +117,7 @@ class Walk:
             key = str(key_node.value)
             if key in own:
                 first = f"line {own[key].line}, column {own[key].column}"
-                message = f"{key!r} is given twice: it stands already in {first}"
+                message = f"{key!r} is given twice: it first appears in {first}"
                 self._note(position, message, (*path, key))
                 continue
             own[key] = position

@@ -28,7 +28,7 @@ class HealthConfig(StrictModel):
     timeout: Duration = Field(
         default=written("2s"),
         gt=0,
-        description="A check without an answer for so long has failed, in time units; default 2s. Source: as every.",
+        description="A check fails without an answer within this time, in time units; default 2s. Source: as every.",
     )
     rise: int = Field(
         default=2,
@@ -43,7 +43,7 @@ class HealthConfig(StrictModel):
     )
     refusals: bool = Field(
         default=True,
-        description="Whether an instance that refuses a request gets none until it has passed its checks again; default "
+        description="Whether an instance that rejects a request gets none until it has passed its checks again; default "
         "true. Source: on-error mark-down of HAProxy; AWS's load balancers do not.",
     )
 
@@ -53,7 +53,7 @@ class RoutingConfig(StrictModel):
 
     balance: Literal["least-outstanding", "round-robin"] = Field(
         default="least-outstanding",
-        description="Which instance gets a request: the one with the fewest under way, or each in turn; default "
+        description="Which instance gets a request: the one with the fewest in flight, or each in turn; default "
         "least-outstanding. Source: leastconn and roundrobin of HAProxy.",
     )
     affinity: bool = Field(
@@ -84,7 +84,7 @@ class RoutingConfig(StrictModel):
         ge=0,
         le=10,
         description="Times that a router sends a request again, to another instance, after one has not answered it "
-        "(count); default 1. One that writes is sent again only if it has certainly not begun. Source: own assumption.",
+        "(count); default 1. One that writes is sent again only if it has certainly not started. Source: own assumption.",
     )
     retry_budget: Ratio = Field(
         default=0.2,
@@ -93,7 +93,7 @@ class RoutingConfig(StrictModel):
     )
     reload: Duration = Field(
         default=written("1s"),
-        description="Time from the news that an instance has come or is to leave until a router acts on it, in time "
+        description="Time from the update that an instance joins or leaves until a router acts on it, in time "
         "units; default 1s. Source: own assumption: a reload of its configuration.",
     )
     health: HealthConfig = Field(default_factory=HealthConfig, description="Health checks.")
@@ -102,23 +102,23 @@ class RoutingConfig(StrictModel):
 class ScaleConfig(StrictModel):
     """Autoscaling: how many instances an application has, by its load."""
 
-    min: int = Field(default=2, ge=0, description="Fewest instances (count); default 2. Source: one may fail.")
-    max: int = Field(default=10, ge=1, description="Most instances (count); default 10. Source: chosen.")
+    min: int = Field(default=2, ge=0, description="Minimum instances (count); default 2. Source: one may fail.")
+    max: int = Field(default=10, ge=1, description="Maximum instances (count); default 10. Source: chosen.")
     cpu: Ratio | None = Field(
-        default=None, gt=0, description="Wanted use of the instances' processors (ratio): 60%. Default: not looked at."
+        default=None, gt=0, description="Target CPU utilisation of the instances (ratio): 60%. Default: not used."
     )
     requests: Frequency | None = Field(
-        default=None, gt=0, description="Wanted requests of each instance per time: 50/s. Default: not looked at."
+        default=None, gt=0, description="Target request rate of each instance: 50/s. Default: not used."
     )
     in_flight: float | None = Field(
         default=None,
         gt=0,
-        description="Wanted requests of each instance that are under way at a time, those that wait for one included "
-        "(count): 4. Default: not looked at.",
+        description="Target number of requests in flight for each instance, queued requests included "
+        "(count): 4. Default: not used.",
     )
     tolerance: Ratio = Field(
         default=0.1,
-        description="The number stays while the load is so close to what is wanted (ratio); default 10%. Source: "
+        description="No scaling while the load is within this share of the target (ratio); default 10%. Source: "
         "horizontal pod autoscaler of Kubernetes.",
     )
     cool_down_out: Duration = Field(
@@ -138,7 +138,7 @@ class ScaleConfig(StrictModel):
     )
     at_once: bool = Field(
         default=False,
-        description="Whether routers report each request that begins or ends, so that the number follows at once; "
+        description="Whether routers report each request that starts or ends, so that the number follows at once; "
         "default false: at each of their reports.",
     )
 
@@ -159,7 +159,7 @@ class RolloutConfig(StrictModel):
     surge: int = Field(
         default=1,
         ge=1,
-        description="Instances beyond the wanted number while a version is released (count); default 1. So many are "
+        description="Instances beyond the desired number while a version is released (count); default 1. This many are "
         "replaced at once. Source: maxSurge of Kubernetes, 25%.",
     )
     soak: Duration = Field(
@@ -169,20 +169,20 @@ class RolloutConfig(StrictModel):
     )
     drain: Duration = Field(
         default=written("10s"),
-        description="Time from the news that an instance leaves until it is stopped, in time units; default 10s. If it "
+        description="Time from the update that an instance leaves until it is stopped, in time units; default 10s. If it "
         "is shorter than reload, routers send requests to an instance that is gone. Source: deregistration delay of AWS, "
         "300s.",
     )
     healthy_within: Duration = Field(
         default=written("5m"),
         gt=0,
-        description="A version of which no further instance gets healthy for so long is taken back, and an instance that "
-        "is unhealthy for so long is replaced; in time units; default 5m. Source: progressDeadlineSeconds of Kubernetes, "
+        description="A version of which no further instance gets healthy for this long is rolled back, and an instance that "
+        "is unhealthy for this long is replaced; in time units; default 5m. Source: progressDeadlineSeconds of Kubernetes, "
         "10m, which only reports the failure.",
     )
     errors: Ratio = Field(
         default=0.05,
-        description="A version is taken back if it answers so many more of its requests with an error than the one "
+        description="A version is rolled back if its error rate is this much higher than that of the one "
         "before (ratio); default 5%. If the application has traffic, a release ends only after the version has answered "
         "20 requests, or after healthy_within. Source: own assumption.",
     )
@@ -211,7 +211,7 @@ class VersionConfig(StrictModel):
 class ReleaseOrder(StrictModel):
     """The developer's command to release a version. It may also name an earlier version."""
 
-    at: Duration = Field(description="When it is given, as a time since the beginning of the run.")
+    at: Duration = Field(description="When it is given, as a time since the start of the run.")
     version: Version = Field(description="The version.")
 
 
@@ -228,17 +228,17 @@ class ApplicationConfig(StrictModel):
     threads: int = Field(
         default=32,
         ge=1,
-        description="Requests that an instance carries out at a time, and that a router sends it (count); default 32. "
+        description="Requests that an instance executes at a time, and that a router sends it (count); default 32. "
         "Source: own assumption: 16 for each core.",
     )
     instances: int = Field(
-        default=2, ge=0, description="Instances at the beginning, and later where there is no scale (count); default 2."
+        default=2, ge=0, description="Instances at the start, and later where there is no scale (count); default 2."
     )
     scale: ScaleConfig | None = Field(default=None, description="Scaling by load; default: none.")
     versions: tuple[VersionConfig, ...] = Field(
         default=(VersionConfig(version="1.0"),),
         min_length=1,
-        description="Its versions; it begins with the first; default one, 1.0.",
+        description="Its versions; it starts with the first; default one, 1.0.",
     )
     releases: tuple[ReleaseOrder, ...] = Field(
         default=(), description="When other versions are released, or the one before again; default never."
@@ -283,7 +283,7 @@ class AceConfig(StrictModel):
     session: Duration = Field(
         default=written("6s"),
         gt=0,
-        description="After so much silence another control server is elected, and a router is no longer found, in time "
+        description="After this much silence another control server is elected, and a router is no longer found, in time "
         "units; default 6s. Source: as for Pangu's masters.",
     )
     routers: int = Field(

@@ -32,7 +32,7 @@ class WritingPagesRunOnce(Invariant):
     name = "ace.writes-at-most-once"
     needs = _ACE
     surely_with = _LOADS
-    claim = "a page that writes is carried out at most once for each request of a user"
+    claim = "a page that writes is executed at most once for each request of a user"
 
     def __init__(self) -> None:
         super().__init__()
@@ -119,7 +119,7 @@ class NothingIsCutOff(Invariant):
     name = "ace.graceful-drain"
     needs = _ACE
     surely_with = _LOADS
-    claim = "an instance that leaves answers what it has begun, before it is stopped"
+    claim = "a draining instance answers its in-flight requests before it is stopped"
     remedy = "an instance must leave: add a release to the application, or let it scale in"
 
     def __init__(self) -> None:
@@ -138,7 +138,7 @@ class NothingIsCutOff(Invariant):
     def _ended(self, now_ns: int, fact: facts.InstanceClosed) -> None:
         self.evaluated += 1
         if self._open[fact.address] > 0 and fact.waited_ns < fact.most_ns:
-            self.broken(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages under way")
+            self.broken(now_ns, f"{fact.address} is stopped with {self._open[fact.address]} pages in flight")
 
 
 class InstancesAreLimited(Invariant):
@@ -147,7 +147,7 @@ class InstancesAreLimited(Invariant):
     id = "AC4"
     name = "ace.instance-limits"
     needs = _ACE
-    claim = "an application has no more instances than it may, and none has the name of another"
+    claim = "an application stays within its instance limit, and instance names are unique"
 
     def __init__(self) -> None:
         super().__init__()
@@ -160,7 +160,7 @@ class InstancesAreLimited(Invariant):
         there = self._there.setdefault(fact.application, {})
         there[fact.instance] = None
         if fact.instance in self._names:
-            self.broken(now_ns, f"{fact.instance} is ordered a second time")
+            self.broken(now_ns, f"{fact.instance} is requested a second time")
         if len(there) > fact.most:
             self.broken(now_ns, f"{fact.application} has {len(there)} instances, and may have {fact.most}")
         self._names[fact.instance] = None
@@ -215,7 +215,7 @@ class RequestsEndOnce(Invariant):
     id = "AC6"
     name = "ace.requests-end-once"
     needs = _LOADS
-    claim = "each request of a user is answered, refused or timed out, once and in time"
+    claim = "each request of a user is answered, rejected or timed out, once and in time"
 
     def __init__(self) -> None:
         super().__init__()

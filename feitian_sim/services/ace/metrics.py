@@ -161,7 +161,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.rolled_back_count",
         "",
-        "Versions that were taken back, since they did not get healthy or answered with errors (ace.release_ended).",
+        "Versions that were rolled back, since they did not get healthy or answered with errors (ace.release_ended).",
         count(_ENDED, if_any=_BEGAN, outcome="rolled-back"),
         label="ACE releases rolled back",
         category="failure",
@@ -171,7 +171,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.instances_count",
         "",
-        "Instances of all applications over the time after the warm-up, from their order until they start to leave "
+        "Instances of all applications over the time after the warm-up, from their request until they start to drain "
         "(ace.instance_ordered, ace.instance_leaving), counted at 10,000 evenly spaced instants.",
         _instances,
         statistics=True,
@@ -211,7 +211,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ace.start_s",
         "s",
-        "Time from the order of each instance until it serves (ace.instance_serving). One that was still starting counts "
+        "Time from the request for each instance until it serves (ace.instance_serving). One that was still starting counts "
         "with the time until the end of the run.",
         _starts,
         statistics=True,
@@ -223,7 +223,7 @@ METRICS: tuple[Metric, ...] = (
         "ace.release_s",
         "s",
         "Time of each release, until all instances have the version, or have the old one again (ace.release_began, "
-        "ace.release_ended). One that is under way at the end of the run counts with the time until then.",
+        "ace.release_ended). One that is in progress at the end of the run counts with the time until then.",
         _releases,
         statistics=True,
         label="ACE release time",

@@ -20,7 +20,7 @@ class ComputeStep(StrictModel):
     """Computes on a core of the instance."""
 
     kind: Literal["compute"]
-    time: DurationDistribution = Field(description="Processor time: 5ms, or a distribution.")
+    time: DurationDistribution = Field(description="CPU time: 5ms, or a distribution.")
 
 
 class ReadRowStep(StrictModel):
@@ -88,7 +88,7 @@ class PageConfig(StrictModel):
 
     sends: bool = Field(
         default=False,
-        description="Whether it changes something that no step shows, as one that sends a mail; default false.",
+        description="Whether it has a side effect that no step shows, such as sending mail; default false.",
     )
 
     @property

@@ -25,7 +25,7 @@ ACE = Subsystem(
             "ace.errors_ratio",
             "",
             ROUTER_ROLE,
-            "Share of the requests since the last sample that a router answered with an error of the server's side.",
+            "Share of the requests since the last sample that a router answered with a server error.",
         ),
     ),
     metrics=metrics.METRICS,

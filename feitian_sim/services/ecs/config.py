@@ -49,7 +49,7 @@ class ImageConfig(StrictModel):
     )
     boot_cpu: Duration = Field(
         default=written("4s"),
-        description="Processor time until the program of an instance runs, in time units; default 4s. Source: own "
+        description="CPU time until the program of an instance runs, in time units; default 4s. Source: own "
         "assumption: kernel and first services of a small Linux.",
     )
 
@@ -60,7 +60,7 @@ class HostsConfig(StrictModel):
     count: int | None = Field(
         default=None,
         ge=1,
-        description="Hosts that Fuxi is asked for (count); default: as many as there are machines with servers.",
+        description="Hosts requested from Fuxi (count); default: as many as there are machines with servers.",
     )
     resources: ResourceConfig | None = Field(
         default=None,
@@ -71,7 +71,7 @@ class HostsConfig(StrictModel):
         default=1.0,
         ge=1,
         le=64,
-        description="Virtual processors that are sold for each core of a host (ratio); default 1. Memory is never sold "
+        description="vCPUs that are sold for each core of a host (ratio); default 1. Memory is never sold "
         "twice. Source: the service's flavours with cores of their own; 4 and more for burstable ones.",
     )
     heartbeat: Duration = Field(
@@ -87,7 +87,7 @@ class HostsConfig(StrictModel):
         default=written("12s"),
         gt=0,
         description="Time without an answer after which a host stops its instances by itself, since they may start "
-        "elsewhere, in time units; default 12s. Source: above a fail-over of the masters.",
+        "elsewhere, in time units; default 12s. Source: above a failover of the masters.",
     )
 
     vacate_within: Duration = Field(
@@ -121,18 +121,18 @@ class MigrationConfig(StrictModel):
     downtime: Duration = Field(
         default=written("300ms"),
         gt=0,
-        description="Largest time for the last copy: as soon as the rest is expected to take less, the instance is "
+        description="Maximum time for the last copy: as soon as the rest is expected to take less, the instance is "
         "stopped for it; in time units; default 300ms. Source: downtime-limit of QEMU.",
     )
     rounds: int = Field(
         default=29,
         ge=1,
-        description="Most rounds before the instance is stopped anyway (count); default 29. Source: Xen.",
+        description="Maximum rounds before the instance is stopped anyway (count); default 29. Source: Xen.",
     )
     most_sent: float = Field(
         default=3.0,
         ge=1,
-        description="Times its memory that are sent before the instance is stopped anyway (ratio); default 3. Source: "
+        description="Multiple of its memory size sent before the instance is stopped anyway (ratio); default 3. Source: "
         "Xen.",
     )
     rate: Bandwidth | None = Field(
@@ -146,12 +146,12 @@ class QuotaConfig(StrictModel):
     """Quota of each user."""
 
     instances: int = Field(
-        default=100_000, ge=0, description="Most instances of a user (count); default 100000: no limit in practice."
+        default=100_000, ge=0, description="Maximum instances of a user (count); default 100000: no limit in practice."
     )
     cores: int = Field(
         default=1_000_000,
         ge=0,
-        description="Most virtual processors of a user (count); default 1000000. Source: as above.",
+        description="Maximum vCPUs of a user (count); default 1000000. Source: as above.",
     )
 
 
@@ -162,7 +162,7 @@ class EcsClientConfig(StrictModel):
         default=written("60s"),
         gt=0,
         description="Deadline of a request, all its tries together, in time units; default 60s. Source: own assumption, "
-        "above a fail-over of the masters.",
+        "above a failover of the masters.",
     )
 
 
@@ -195,7 +195,7 @@ class EcsConfig(StrictModel):
     system_disk: Size = Field(
         default=written("20GiB"),
         gt=0,
-        description="Size of the disk from which an instance boots, in size units; default 20GiB. Source: the least of "
+        description="Size of the disk from which an instance boots, in size units; default 20GiB. Source: the minimum of "
         "the real service.",
     )
     migration: MigrationConfig = Field(default_factory=MigrationConfig, description="Live migration.")

@@ -124,7 +124,7 @@ class OneHostWrites(Invariant):
     name = "ecs.one-disk-writer"
     needs = _ECS
     surely_with = _LOADS
-    claim = "only the one that has opened a disk last can write to it"
+    claim = "only the holder that opened a disk last can write to it"
     remedy = _REMEDY
 
     def __init__(self) -> None:
@@ -187,7 +187,7 @@ class HostsHoldWhatFits(Invariant):
         there, offer = [boot for boot in self._boots.running if boot.host == host], self._offers[host]
         cores, memory_bytes = sum([boot.cores for boot in there]), sum([boot.memory_bytes for boot in there])
         if cores > offer.cores or memory_bytes > offer.memory_bytes:
-            has = f"{cores} virtual processors and {memory_bytes} bytes"
+            has = f"{cores} vCPUs and {memory_bytes} bytes"
             self.broken(now_ns, f"instances on {host} have {has}; it offers {offer.cores} and {offer.memory_bytes}")
 
 
@@ -341,7 +341,7 @@ class InstancesRunAgain(InstancesInTime):
 
     id = "EC6"
     name = "ecs.instances-recover"
-    claim = "with a healthy core, every instance that is to run does so"
+    claim = "with a healthy core, every instance that should run is running"
     remedy = _REMEDY
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:
@@ -408,7 +408,7 @@ class InstanceRequestsEnd(InstancesInTime):
             return
         self.evaluated += 1
         if fact.error == _TIMEOUT and not self._recoverable.why_not():
-            self.broken(now_ns, f"{fact.op} of {fact.client}, begun in a healthy core, was not answered in time")
+            self.broken(now_ns, f"{fact.op} of {fact.client}, started in a healthy core, was not answered in time")
 
     def settled(self, now_ns: int) -> bool:
         """Whether no request is still open that started before the core was healed."""
@@ -432,7 +432,7 @@ class PlacesAreGivenBack(Invariant):
     id = "EC8"
     name = "ecs.no-allocation-leaks"
     needs = _ECS
-    claim = "what an instance takes of a host is given back when it has ended there, or does not come"
+    claim = "an instance's allocation on a host is released when it ends there or never arrives"
     remedy = _REMEDY
     when: ClassVar[When] = "end"
 
@@ -475,7 +475,7 @@ class DisksStay(Invariant):
     id = "EC10"
     name = "ecs.disks-in-use-protected"
     needs = _LOADS
-    claim = "nobody opens or deletes the files of a disk that an instance still uses"
+    claim = "no other process opens or deletes the files of a disk that an instance still uses"
     remedy = _REMEDY
 
     @on("ecs.disk_read", "ecs.disk_written")

@@ -32,7 +32,7 @@ def hosts_are_machines(draft: LintContext) -> Iterator[Problem]:
         return
     count, machines = ecs.hosts.count or 1, cluster.server_count
     if count > machines:
-        message = f"each host is a machine, and the cluster has {machines}: ask for {machines} at most"
+        message = f"each host is a machine, and the cluster has {machines}: request {machines} at most"
         yield draft.problem((*_HOSTS, "count"), message)
         return
     resources, wanted = fuxi.in_cluster(cluster).resources, ecs.hosts.resources_in(cluster)
@@ -109,7 +109,7 @@ def instances_have_quota_and_room(draft: LintContext) -> Iterator[Problem]:
         elif cores.total() > hosts * host_cores or memory_bytes > hosts * host_bytes:
             yield draft.problem(
                 path,
-                f"not all instances can start: with those before them they need {cores.total()} virtual processors and "
+                f"not all instances can start: with those before them they need {cores.total()} vCPUs and "
                 f"{rounded_size(memory_bytes)}, and ecs.hosts have {hosts * host_cores} and "
                 f"{rounded_size(hosts * host_bytes)}",
             )
@@ -157,7 +157,7 @@ def _misfit(draft: LintContext, name: str) -> str:
     if flavour.cores <= cores and flavour.memory <= memory_bytes:
         return ""
     return (
-        f"no host can bear {name}, with {flavour.cores} virtual processors and {rounded_size(flavour.memory)}: a host "
+        f"no host can fit {name}, with {flavour.cores} vCPUs and {rounded_size(flavour.memory)}: a host "
         f"has {cores} and {rounded_size(memory_bytes)} (ecs.hosts.resources, by default three quarters of the smallest "
         "machine)"
     )

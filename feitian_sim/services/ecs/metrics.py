@@ -164,7 +164,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.flushed_lost_count",
         "",
         "Blocks that an instance had flushed to its disk, and did not find there when it ran again (ecs.disk_compared: "
-        "lost). Instances with the program `load` look for them, if they have disk_writes.",
+        "lost). Instances with the program `load` check for them, if they have disk_writes.",
         total("ecs.disk_compared", "lost"),
         label="flushed VM disk blocks lost",
         category="loss",
@@ -174,7 +174,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.refused_cores_ratio",
         "ratio",
-        "Virtual processors of the instances that were refused because no host had room, as a share of all that were "
+        "vCPUs of the instances that were rejected because no host had room, as a share of all that were "
         "requested by loads (ecs.instance_requested).",
         _refused_cores,
         label="vCPUs rejected",
@@ -219,9 +219,9 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.stranded_cores_ratio",
         "ratio",
-        "Fragmentation: mean share of the hosts' virtual processors that are free, but on hosts where the next instance "
+        "Fragmentation: mean share of the hosts' vCPUs that are free, but on hosts where the next instance "
         "finds no room, after the warm-up (ecs.sampled: stranded_cores / cores). The next instance has any of the sizes "
-        "that were asked for, by their frequency. Source: the definition of USENIX ATC 2023, Beware of Fragmentation.",
+        "that were requested, by their frequency. Source: the definition of USENIX ATC 2023, Beware of Fragmentation.",
         _share("stranded_cores", "cores"),
         label="stranded vCPUs",
         category="share",
@@ -240,7 +240,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.largest_rack_ratio",
         "ratio",
-        "Mean share of all instances that are in the rack with the most: what the loss of a rack takes down at worst, "
+        "Mean share of all instances that are in the fullest rack: what the loss of a rack takes down at worst, "
         "after the warm-up (ecs.sampled: largest_rack / instances).",
         _share("largest_rack", "instances"),
         label="VMs in the fullest rack",
@@ -251,7 +251,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.core_power_w",
         "W",
-        "Mean power of all machines, disks and switches for each virtual processor that is sold, after the warm-up "
+        "Mean power of all machines, disks and switches for each vCPU that is sold, after the warm-up "
         "(hardware.energy, ecs.sampled: sold_cores).",
         _core_watts,
         label="power per allocated vCPU",
@@ -270,7 +270,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.refused_count",
         "",
         "Requests of loads for an instance that were rejected because no host had room (ecs.instance_requested with "
-        "OperationDenied.NoStock). A user who asks again counts again.",
+        "OperationDenied.NoStock). Each retry of a user counts.",
         count(_REQUESTED, error=NO_STOCK),
         label="VMs rejected for capacity",
         category="total",
@@ -280,7 +280,7 @@ METRICS: tuple[Metric, ...] = (
         "ecs.over_quota_count",
         "",
         "Requests of loads for an instance that were rejected because of ecs.quota (ecs.instance_requested with "
-        "QuotaExceed.ElasticQuota). A user who asks again counts again.",
+        "QuotaExceed.ElasticQuota). Each retry of a user counts.",
         count(_REQUESTED, error=QUOTA),
         label="VMs rejected for quota",
         category="total",
@@ -299,8 +299,8 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.sold_cores_ratio",
         "ratio",
-        "Mean share of the hosts' virtual processors that instances have, after the warm-up (ecs.sampled: sold_cores / "
-        "cores). Virtual processors are cores times ecs.hosts.oversubscription.",
+        "Mean share of the hosts' vCPUs allocated to instances, after the warm-up (ecs.sampled: sold_cores / "
+        "cores). vCPUs are cores times ecs.hosts.oversubscription.",
         _share("sold_cores", "cores"),
         label="vCPUs allocated",
         category="share",
@@ -317,7 +317,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.stolen_ratio",
         "ratio",
-        "Mean share of the processor time that instances could use and did not get, because others on their host wanted "
+        "Mean share of the CPU time that instances could use and did not get, because others on their host wanted "
         "it too, after the warm-up (ecs.cpu_time: stolen_s / wanted_s).",
         _stolen,
         label="CPU steal time",
@@ -344,7 +344,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ecs.migration_s",
         "s",
-        "Duration of a live migration (ecs.migrated), also of one that failed. One under way at the end of the run "
+        "Duration of a live migration (ecs.migrated), also of one that failed. One in progress at the end of the run "
         "counts with the time until then.",
         lasted(_MIGRATED),
         statistics=True,

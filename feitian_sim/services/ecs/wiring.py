@@ -145,7 +145,7 @@ class EcsCell:
 
     def _submitted(self, answer: object) -> None:
         if not isinstance(answer, Submitted):
-            raise ScenarioError(f"ecs: Fuxi refuses the hosts: {answer}")
+            raise ScenarioError(f"ecs: Fuxi rejects the hosts: {answer}")
 
     def run(self, context: WorkContext) -> None:
         """A worker of Fuxi is ready, so its machine is a host: see

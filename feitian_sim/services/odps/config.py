@@ -30,11 +30,11 @@ class ProjectConfig(StrictModel):
     queries: int = Field(
         default=100,
         ge=1,
-        description="Most queries that run at once (count); others wait in their order; default 100. Source: own "
+        description="Maximum queries that run at once (count); others wait in their order; default 100. Source: own "
         "assumption, above what the scenarios need.",
     )
     storage: Size | None = Field(
-        default=None, gt=0, description="Most bytes in its tables, in size units; default: no limit."
+        default=None, gt=0, description="Maximum bytes in its tables, in size units; default: no limit."
     )
 
 
@@ -72,7 +72,7 @@ class TableConfig(StrictModel):
     project: str = Field(default=DEFAULT_PROJECT, description="Its project; default: default.")
     file: str | None = Field(
         default=None,
-        description="CSV (also .gz) or Parquet file with its rows. Looked for beside the scenario, in --data DIR, "
+        description="CSV (also .gz) or Parquet file with its rows. Searched beside the scenario, in --data DIR, "
         "$FEITIAN_DATA, ../shared/data. Default: none, then rows and columns say how large it is.",
     )
     columns: str | None = Field(
@@ -149,7 +149,7 @@ class OdpsConfig(StrictModel):
     projects: Mapping[str, ProjectConfig] = Field(
         default_factory=lambda: {DEFAULT_PROJECT: ProjectConfig()}, description="Projects by name; default: default."
     )
-    tables: tuple[TableConfig, ...] = Field(default=(), description="Tables that are there from the beginning.")
+    tables: tuple[TableConfig, ...] = Field(default=(), description="Tables that exist from the start.")
     split: Size = Field(
         default=written("256MiB"),
         gt=0,
@@ -171,7 +171,7 @@ class OdpsConfig(StrictModel):
     most_instances: int = Field(
         default=1111,
         ge=1,
-        description="Most instances of a stage that reads earlier stages (count); default 1111. Source: MaxCompute, "
+        description="Maximum instances of a stage that reads earlier stages (count); default 1111. Source: MaxCompute, "
         "odps.stage.reducer.num.",
     )
     worker: ResourceConfig = Field(
@@ -181,7 +181,7 @@ class OdpsConfig(StrictModel):
     )
     compile: Duration = Field(
         default=written("100ms"),
-        description="Processor time of the master for compiling a statement, in time units; default 100ms. Source: own "
+        description="CPU time of the master for compiling a statement, in time units; default 100ms. Source: own "
         "assumption, that of this compiler for a query of TPC-H.",
     )
     costs: CostConfig = Field(default_factory=CostConfig, description="What instances compute.")
@@ -189,7 +189,7 @@ class OdpsConfig(StrictModel):
         default=written("60s"),
         gt=0,
         description="Time in which a master must answer a client, all tries together, in time units; default 60s. "
-        "Source: own assumption, above a fail-over of the masters. A query itself may take any time.",
+        "Source: own assumption, above a failover of the masters. A query itself may take any time.",
     )
 
     @model_validator(mode="after")

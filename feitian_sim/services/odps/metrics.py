@@ -79,7 +79,7 @@ METRICS: tuple[Metric, ...] = (
         "odps.statement_s",
         "s",
         "Time from sending a statement until its client has read the whole answer, after the warm-up (odps.statement); "
-        "without wrong statements and those that only create a table. One that had not ended counts with the time until "
+        "without invalid statements and those that only create a table. One that had not ended counts with the time until "
         "the end of the run. One that failed by the platform's fault or was dropped counts as open, and as at least as "
         "slow as the slowest that succeeded.",
         _measured(_latency),
@@ -114,7 +114,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "odps.failed_statements",
         "",
-        "Statements after the warm-up that were dropped or ended with an error, wrong ones included (odps.statement, "
+        "Statements after the warm-up that were dropped or ended with an error, invalid ones included (odps.statement, "
         "workloads.dropped).",
         _failed,
         label="ODPS failed statements",
@@ -124,7 +124,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "odps.quota_wait_s",
         "s",
-        "Time that queries have waited for others of their project before their jobs began, after the warm-up "
+        "Time that queries have waited for others of their project before their jobs started, after the warm-up "
         "(odps.query_begun). One that still waits counts with the time until the end of the run. The wait for resources "
         "of Fuxi comes after it.",
         _waited,
@@ -136,7 +136,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "odps.read_bytes",
         "B",
-        "Bytes of tables that the queries begun after the warm-up had to read (odps.query_begun); a lower bound if "
+        "Bytes of tables that the queries started after the warm-up had to read (odps.query_begun); a lower bound if "
         "queries still wait for their project's quota.",
         _read,
         label="ODPS query input",

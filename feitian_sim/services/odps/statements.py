@@ -148,7 +148,7 @@ class Statements:
             case s.AddPartitions() | s.DropPartitions():
                 self._change_partitions(self._table(project, statement.table), statement, record, done)
             case _:
-                raise AssertionError(f"a statement that nobody carries out: {statement}")
+                raise AssertionError(f"a statement without a handler: {statement}")
 
     def _change_partitions(
         self, stored: StoredTable, statement: s.AddPartitions | s.DropPartitions, record: Query, done: Done

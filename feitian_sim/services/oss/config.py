@@ -27,7 +27,7 @@ class SpaceConfig(StrictModel):
     collect_every: Duration = Field(
         default=written("1m"),
         gt=0,
-        description="Interval at which a server looks for what failed uploads and dead servers have left, in time units; "
+        description="Interval at which a server checks for what failed uploads and dead servers have left, in time units; "
         "default 1m. Source: own assumption.",
     )
     collect_after: Duration = Field(
@@ -51,7 +51,7 @@ class OssClientConfig(StrictModel):
         default=written("60s"),
         gt=0,
         description="Deadline of a request, all its tries together, in time units; default 60s. Source: the "
-        "read time-out of the service's Python client.",
+        "read timeout of the service's Python client.",
     )
     backoff: Duration = Field(
         default=written("100ms"),
@@ -68,7 +68,7 @@ class OssClientConfig(StrictModel):
     parallel: int = Field(
         default=4,
         ge=1,
-        description="Parts of one object under way at once (count); default 4. Source: own assumption; the AWS command "
+        description="Parts of one object in flight at once (count); default 4. Source: own assumption; the AWS command "
         "line has 10 requests for all its objects.",
     )
 
@@ -97,7 +97,7 @@ class OssConfig(StrictModel):
     shared_file: Size = Field(
         default=written("256MiB"),
         gt=0,
-        description="Size at which a server begins another shared file, in size units; default 256MiB. What is "
+        description="Size at which a server starts another shared file, in size units; default 256MiB. What is "
         "deleted in the one that it writes comes back when that is closed: full, or after about half of "
         "space.collect_after. Source: own assumption: four chunks, which are read and rewritten in seconds.",
     )
@@ -109,12 +109,12 @@ class OssConfig(StrictModel):
     )
     smallest_part: Size = Field(
         default=written("100KiB"),
-        description="Least size of every part of a multipart upload but the last, in size units; default 100KiB. "
+        description="Minimum size of every part of a multipart upload but the last, in size units; default 100KiB. "
         "Source: the limits of the real service.",
     )
     request_cpu: Duration = Field(
         default=written("200us"),
-        description="Processor time of a server for a request beside its content, in time units; default 200us. Source: "
+        description="CPU time of a server for a request beside its content, in time units; default 200us. Source: "
         "own assumption: a request in HTTP with its signature, a few times that of one of Kuafu.",
     )
     digest_rate: Bandwidth = Field(
@@ -126,7 +126,7 @@ class OssConfig(StrictModel):
     remember_buckets: Duration = Field(
         default=written("2s"),
         gt=0,
-        description="Lifetime of what a server remembers of a bucket, in time units; default 2s. Deleting a bucket "
+        description="TTL of a server's cached bucket metadata, in time units; default 2s. Deleting a bucket "
         "takes so long. Source: own assumption.",
     )
     space: SpaceConfig = Field(default_factory=SpaceConfig, description="Reclamation of the space of deleted objects.")

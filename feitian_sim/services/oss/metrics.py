@@ -180,7 +180,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "oss.rejected_count",
         "",
-        "Requests of loads after the warm-up that were rejected as wrong or conflicting, for example with "
+        "Requests of loads after the warm-up that were rejected as invalid or conflicting, for example with "
         "PreconditionFailed (oss.operation); without NoSuchKey and NotModified.",
         _measured(lambda requests: float(np.sum(requests.answered)) - _regular(requests)),
         label="OSS rejected requests",

@@ -30,7 +30,7 @@ class TableConfig(StrictModel):
         default=0,
         ge=0,
         le=100_000_000,
-        description="Records of YCSB in the table at the beginning, in files of pangu.dataset (count); default 0.",
+        description="Records of YCSB in the table at the start, in files of pangu.dataset (count); default 0.",
     )
     fields: int = Field(
         default=10, ge=1, le=1024, description="Columns of each record (count); default 10. Source: YCSB's fieldcount."
@@ -42,7 +42,7 @@ class TableConfig(StrictModel):
         default=1,
         ge=1,
         le=5000,
-        description="Partitions of the table at the beginning, cut so that the records of YCSB are spread evenly "
+        description="Initial partitions of the table, split so that the records of YCSB are spread evenly "
         "(count); default 1.",
     )
 
@@ -105,13 +105,13 @@ class OtsConfig(StrictModel):
         description="Resources of one worker; default {cpu: 2, memory: 4GiB}. Source: as threads.",
     )
     tables: tuple[TableConfig, ...] = Field(
-        default=(), max_length=MOST_TABLES, description="Tables that exist at the beginning; default none."
+        default=(), max_length=MOST_TABLES, description="Tables that exist from the start; default none."
     )
     most: int = Field(
         default=1000,
         ge=1,
         le=MOST_PARTITIONS,
-        description="Most partitions to which splitting may lead (count); default 1000. Source: own assumption.",
+        description="Maximum partitions to which splitting may lead (count); default 1000. Source: own assumption.",
     )
     split_bytes: Size = Field(
         default=written("10GiB"),
@@ -126,7 +126,7 @@ class OtsConfig(StrictModel):
     storage: StorageConfig = Field(
         default_factory=StorageConfig, description="Storage of partitions: memtables, sorted files, compactions."
     )
-    cost: CostConfig = Field(default_factory=CostConfig, description="Processor time of requests.")
+    cost: CostConfig = Field(default_factory=CostConfig, description="CPU time of requests.")
     client: OtsClientConfig = Field(default_factory=OtsClientConfig, description="Clients of tables.")
 
     @field_validator("tables")

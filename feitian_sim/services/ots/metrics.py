@@ -35,7 +35,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "ots.rows_deleted_count",
         "",
-        "Rows that went with deleted tables (ots.table_deleted: rows).",
+        "Rows removed with deleted tables (ots.table_deleted: rows).",
         total("ots.table_deleted", "rows"),
         label="OTS rows of deleted tables",
         category="total",

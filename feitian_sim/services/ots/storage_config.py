@@ -57,20 +57,20 @@ class StorageConfig(StrictModel):
     stall_files: int = Field(
         default=20,
         ge=2,
-        description="Files of level 0 from which on writes wait (count); default 20. Source: "
+        description="Files in level 0 at which writes stall (count); default 20. Source: "
         "level0_slowdown_writes_trigger of RocksDB.",
     )
     stall_memtables: int = Field(
         default=2,
         ge=2,
-        description="Full memtables in memory from which on writes wait (count); default 2. Source: "
+        description="Full memtables in memory at which writes stall (count); default 2. Source: "
         "max_write_buffer_number of RocksDB.",
     )
     remember: Duration = Field(
         default=written("2m"),
         gt=0,
-        description="Time for which a partition knows a write by its name, so that a repeated one is not executed again, "
-        "in time units; default 2m. Source: twice as long as clients of tables or objects repeat a request by default.",
+        description="Deduplication window: how long a partition remembers a write, so that a retry is not executed again, "
+        "in time units; default 2m. Source: twice as long as clients of tables or objects retry a request by default.",
     )
 
 

@@ -107,7 +107,7 @@ class OtsCell:
 
     def _submitted(self, tables: TableClient, answer: object) -> None:
         if not isinstance(answer, Submitted):
-            raise ScenarioError(f"ots: Fuxi refuses the service {self._service.name}: {answer}")
+            raise ScenarioError(f"ots: Fuxi rejects the service {self._service.name}: {answer}")
         self._sim.process(self._create_tables(tables))
 
     def _create_tables(self, tables: TableClient) -> Generator[Any, Any, None]:

@@ -224,7 +224,7 @@ class DatabaseClient:
                 if isinstance(reply, m.Fate):
                     return reply.has_committed
             if self._sim.now + _LONGEST_PAUSE_NS > until_ns:
-                raise RdsError(UNKNOWN_FATE, "it was not told whether the transaction has committed")
+                raise RdsError(UNKNOWN_FATE, "the commit status of the transaction is unknown")
             yield from self._pause(_LONGEST_PAUSE_NS, SERVER_LOST)
 
     def _pause(self, pause_ns: int, code: str) -> Steps:

@@ -26,8 +26,8 @@ class StorageConfig(StrictModel):
     log: Size = Field(
         default=written("100MiB"),
         ge=1 << 16,
-        description="Size of the redo log, which is written in a circle, in size units; default 100MiB. At half of it "
-        "a checkpoint begins. Source: innodb_redo_log_capacity.",
+        description="Size of the redo log, which is a circular buffer, in size units; default 100MiB. At half of it "
+        "a checkpoint starts. Source: innodb_redo_log_capacity.",
     )
     group_commit: bool = Field(
         default=True,
@@ -44,7 +44,7 @@ class StorageConfig(StrictModel):
         default=written("64MiB"),
         ge=0,
         description="Redo records that stay in memory beyond the last checkpoint, for members that are behind, in size "
-        "units; default 64MiB. One that is further behind is copied from nothing. Source: own assumption: "
+        "units; default 64MiB. A member further behind needs a full copy. Source: own assumption: "
         "wal_keep_size of PostgreSQL, which is 0, is set so or higher where there are standbys.",
     )
 
@@ -60,17 +60,17 @@ class TransactionConfig(StrictModel):
     idle: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A transaction whose client is silent for so long is rolled back if another waits for its locks, "
-        "in time units; default 10s. Source: own assumption; it stands for the end of a dead client's connection.",
+        description="A transaction that is idle for this long is rolled back if another waits for its locks, "
+        "in time units; default 10s. Source: own assumption; it models the end of a dead client's connection.",
     )
     statement_cpu: Duration = Field(
         default=written("50us"),
-        description="Processor time of a statement, in time units; default 50us. Source: own assumption: some 20,000 "
+        description="CPU time of a statement, in time units; default 50us. Source: own assumption: some 20,000 "
         "point queries a second and core, as sysbench shows for MySQL.",
     )
     commit_cpu: Duration = Field(
         default=written("50us"),
-        description="Processor time of a commit, in time units; default 50us. Source: as statement_cpu.",
+        description="CPU time of a commit, in time units; default 50us. Source: as statement_cpu.",
     )
 
 
@@ -79,37 +79,37 @@ class ReplicationConfig(StrictModel):
 
     acknowledge: Literal["flushed", "received"] = Field(
         default="flushed",
-        description="When the standby answers for redo records: flushed to its disk, or received in its memory; "
+        description="When the standby acknowledges redo records: flushed to its disk, or received in its memory; "
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
         "replication asks for.",
     )
     silent_after: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="A commit that the standby has not answered for so long makes the primary go on alone, where "
+        description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
         "when_standby_silent says so, in time units; default 10s. Source: rpl_semi_sync_source_timeout.",
     )
     heartbeat: Duration = Field(
         default=written("1s"),
         gt=0,
-        description="Interval of the messages by which members without new records learn that there are none, in time "
+        description="Interval of the primary's heartbeats to members when there are no new redo records, in time "
         "units; default 1s. Source: own assumption; it bounds the error of a replica's lag.",
     )
     session: Duration = Field(
         default=written("10s"),
         gt=0,
-        description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: fail-over in 10 to 16 s, "
+        description="Time of the primary's lease in Nuwa, in time units; default 10s. Source: failover in 10 to 16 s, "
         "as published for Aurora and by GitHub.",
     )
     retry: Duration = Field(
         default=written("500ms"),
         gt=0,
-        description="Pause before a member looks for the primary again, in time units; default 500ms. Source: own "
+        description="Delay before a member retries reaching the primary, in time units; default 500ms. Source: own "
         "assumption.",
     )
     apply_cpu: Duration = Field(
         default=written("9us"),
-        description="Processor time of a standby or replica for each row that it applies, in time units; default 9us. "
+        description="CPU time of a standby or replica for each row that it applies, in time units; default 9us. "
         "Source: 457 ms for an update of 50,194 rows in MySQL 8.0 (hackmysql.com).",
     )
     appliers: int = Field(
@@ -178,7 +178,7 @@ class RestoreConfig(StrictModel):
 
     database: str = Field(description="Name of the database whose backups are used.")
     at: Duration = Field(
-        description="The instant, as a time since the beginning of the run. The new database is made then, and serves "
+        description="The instant, as a time since the start of the run. The new database is made then, and serves "
         "when the log of the other one is archived up to it: after its backup.archive_every at the latest."
     )
 
@@ -198,7 +198,7 @@ class DatabaseConfig(StrictModel):
         default=None,
         gt=0,
         description="Data disk of each member, in size units; default: 20GiB, or what the dataset and the redo log need "
-        "if that is more. Source: the least of the real service.",
+        "if that is more. Source: the minimum of the real service.",
     )
     log_disk: bool = Field(
         default=False,
@@ -209,30 +209,28 @@ class DatabaseConfig(StrictModel):
     replicas: int = Field(default=0, ge=0, le=32, description="Read replicas (count); default 0.")
     when_standby_silent: Literal["wait", "go-on-alone"] = Field(
         default="go-on-alone",
-        description="What the primary does when the standby does not answer: wait, or go on alone and say so; default "
+        description="What the primary does when the standby does not answer: wait, or commit unreplicated and report it; default "
         "go-on-alone. Source: semi-synchronous replication of MySQL, which the real service uses.",
     )
     allow_data_loss: bool = Field(
         default=False,
-        description="Whether a standby takes over that may lack committed transactions; default false: the database "
+        description="Whether to fail over to a standby that may be missing commits; default false: the database "
         "waits for the primary's return. Source: chosen.",
     )
-    tables: tuple[TableConfig, ...] = Field(
-        default=(), description="Tables that are empty at the beginning; default none."
-    )
+    tables: tuple[TableConfig, ...] = Field(default=(), description="Tables that are initially empty; default none.")
     dataset: Annotated[TpccDataset | BankDataset | RecordsDataset, Field(discriminator="kind")] | None = Field(
-        default=None, description="Tables with rows at the beginning: {kind: tpcc, warehouses: 10}; default none."
+        default=None, description="Tables with initial rows: {kind: tpcc, warehouses: 10}; default none."
     )
     restore: RestoreConfig | None = Field(
-        default=None, description="Begin with the state of another database: {database: orders, at: 10m}; default none."
+        default=None, description="Restore the state of another database: {database: orders, at: 10m}; default none."
     )
     backup: BackupConfig | None = Field(default=None, description="Backups to OSS; default none.")
     storage: StorageConfig = Field(default_factory=StorageConfig, description="Buffer, redo log and checkpoints.")
     transactions: TransactionConfig = Field(
-        default_factory=TransactionConfig, description="Time limits and processor time of transactions."
+        default_factory=TransactionConfig, description="Timeouts and CPU time of transactions."
     )
     replication: ReplicationConfig = Field(
-        default_factory=ReplicationConfig, description="How standby and replicas follow, and how one takes over."
+        default_factory=ReplicationConfig, description="Replication to standby and replicas, and failover."
     )
 
     @model_validator(mode="after")
@@ -282,12 +280,12 @@ class RdsClientConfig(StrictModel):
         default=written("5m"),
         gt=0,
         description="Longest time of a transaction with all its tries, in time units; default 5m. Source: own "
-        "assumption, above a fail-over.",
+        "assumption, above a failover.",
     )
     backoff: Duration = Field(
         default=written("10ms"),
         gt=0,
-        description="First pause before a transaction is tried again; it doubles up to 1s; in time units; default "
+        description="Initial backoff before a transaction is retried; it doubles up to 1s; in time units; default "
         "10ms. Source: own assumption: some times the length of a transaction.",
     )
 
@@ -296,7 +294,7 @@ class RdsConfig(StrictModel):
     """Relational databases."""
 
     databases: tuple[DatabaseConfig, ...] = Field(default=(), description="The databases; default none.")
-    client: RdsClientConfig = Field(default_factory=RdsClientConfig, description="Time limits and retries of clients.")
+    client: RdsClientConfig = Field(default_factory=RdsClientConfig, description="Timeouts and retries of clients.")
 
     @field_validator("databases")
     @classmethod

@@ -102,7 +102,7 @@ class DatabaseInstances:
                 )
             except EcsError as error:
                 if error.code not in (NO_STOCK, TIMEOUT):
-                    raise ScenarioError(f"rds: {instance.name}: ECS refuses its instance: {error.text}") from error
+                    raise ScenarioError(f"rds: {instance.name}: ECS rejects its instance: {error.text}") from error
                 if not is_refused:
                     is_refused = True
                     self._sim.emit(InstanceRefused(database.name, instance.name, error.text))

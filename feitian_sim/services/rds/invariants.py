@@ -193,7 +193,7 @@ class CommitsAreKept(Invariant):
     id = "RD3"
     name = "rds.no-lost-commits"
     needs = ("rds",)
-    claim = "no primary lacks a transaction whose commit was answered, unless data loss was allowed"
+    claim = "no primary is missing an acknowledged commit, unless data loss was allowed"
 
     def __init__(self) -> None:
         super().__init__()
@@ -223,7 +223,7 @@ class OnePrimaryCommits(Invariant):
     id = "RD4"
     name = "rds.one-primary"
     needs = ("rds",)
-    claim = "commits are answered by the newest primary only"
+    claim = "commits are acknowledged by the newest primary only"
 
     def __init__(self) -> None:
         super().__init__()
@@ -247,7 +247,7 @@ class LogsMatch(Invariant):
     id = "RD6"
     name = "rds.log-matching"
     needs = ("rds",)
-    claim = "a member that follows a primary has no record that this primary lacks"
+    claim = "a member that follows a primary has only records that this primary has"
 
     def __init__(self) -> None:
         super().__init__()

@@ -220,7 +220,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.transaction_latency_s",
         "s",
-        "Time from the begin to the end of each transaction that has committed after the warm-up, all its tries "
+        "Time from the start to the end of each transaction that has committed after the warm-up, all its tries "
         "included (rds.transaction). One that had not ended counts with the time until the end of the run.",
         lasted(_TRANSACTION, settled=True, error=""),
         statistics=True,
@@ -232,8 +232,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.retries_count",
         "",
-        "Tries of transactions that failed and were made again, after a deadlock, a time-out or a fail-over "
-        "(rds.try_failed).",
+        "Transaction attempts that failed and were retried, after a deadlock, a timeout or a failover (rds.try_failed).",
         count("rds.try_failed", if_any=_TRANSACTION),
         label="RDS transaction retries",
         category="total",
@@ -242,7 +241,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.deadlocks_count",
         "",
-        "Transactions that were rolled back because they waited in a circle (rds.deadlock).",
+        "Transactions that were rolled back as the victims of deadlocks (rds.deadlock).",
         count("rds.deadlock", if_any=_TRANSACTION),
         label="RDS deadlocks",
         category="total",
@@ -251,7 +250,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.alone_ratio",
         "ratio",
-        "Share of the commits after the warm-up that were answered while no standby had to have them "
+        "Share of the commits after the warm-up that were acknowledged without replication to a standby "
         "(rds.commit_answered with is_alone).",
         _alone,
         label="unreplicated RDS commits",
@@ -314,7 +313,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "rds.restores_failed_count",
         "",
-        "New databases that did not begin, since what they should have is not in the backups (rds.restore_failed).",
+        "New databases that did not start, since the state to restore is not in the backups (rds.restore_failed).",
         _restores_failed,
         label="failed RDS restores",
         category="failure",

@@ -18,17 +18,15 @@ from feitian_sim.workloads.paced_config import weight
 class DashboardHistoryRatios(StrictModel):
     """Relative frequencies of queries to Shennong."""
 
-    figure: float = weight("questions for a figure over time, each of shennong.analysis.figures in turn", 2)
-    alarms: float = weight("questions for the alarms that fire", 1)
+    figure: float = weight("queries of a metric over time, each of shennong.analysis.figures in turn", 2)
+    alarms: float = weight("queries of the firing alarms", 1)
 
 
 class DashboardHistoryLoad(HistoryLoad):
     """Users of Shennong that query metrics and alarms, whose queries are recorded as a history."""
 
     kind: Literal["dashboard-history"]
-    ratios: DashboardHistoryRatios = Field(
-        default_factory=DashboardHistoryRatios, description="Weights of the questions."
-    )
+    ratios: DashboardHistoryRatios = Field(default_factory=DashboardHistoryRatios, description="Weights of the queries.")
     deadline: Duration = Field(
-        default=written("1s"), gt=0, description="Deadline of each question, in time units; default 1s. Source: chosen."
+        default=written("1s"), gt=0, description="Deadline of each query, in time units; default 1s. Source: chosen."
     )

@@ -32,12 +32,12 @@ class AccrualRule(Rule):
     samples: int = Field(
         default=3,
         ge=1,
-        description="Intervals that must be known before a subject is judged (count); default 3. Source: own assumption.",
+        description="Intervals that must be known before a subject is scored (count); default 3. Source: own assumption.",
     )
     least_deviation: Duration = Field(
         default=written("100ms"),
         gt=0,
-        description="Least standard deviation of the intervals, in time units; default 100ms. Source: "
+        description="Minimum standard deviation of the intervals, in time units; default 100ms. Source: "
         "min-std-deviation of Akka's PhiAccrualFailureDetector.",
     )
 

@@ -34,7 +34,7 @@ class BaselineRule(ComparisonRule):
     samples: int = Field(
         default=30,
         ge=1,
-        description="Samples that a subject must have given before it is judged (count); default 30. Source: own "
+        description="Samples that a subject must have sent before it is scored (count); default 30. Source: own "
         "assumption; the deviation is then known to 13 %.",
     )
 

@@ -16,15 +16,15 @@ class ComparisonRule(Rule):
 
     noise: float | str | None = Field(
         default=None,
-        description="Difference of the figure that means nothing, in its unit. What a value is divided by, a median or a "
-        "deviation, is taken to be as large at least. Default by the end of the figure's name: 100us, 1%, 10MB, 1MB/s, "
+        description="Noise floor of the metric, in its unit. The divisor of a score, a median or a "
+        "deviation, is taken to be at least this large. Default by the suffix of the metric's name: 100us, 1%, 10MB, 1MB/s, "
         "0.1 cores, 1 of what is counted. Source: own assumption.",
         examples=["1ms"],
     )
     signed: bool = Field(
         default=False,
         description="Whether the distance of a value that is too small is negative, so that only one side raises alarms "
-        "(no unit); default false. Source: the detector of the Numenta Anomaly Benchmark judges both sides.",
+        "(no unit); default false. Source: the detector of the Numenta Anomaly Benchmark checks both sides.",
     )
 
     @property

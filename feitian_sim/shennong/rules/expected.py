@@ -33,7 +33,7 @@ class ExpectedRule(Rule):
 
     kind: Literal["expected"]
     load: str = Field(
-        description="The figure on which the value depends: of the same subjects, or of their machines.",
+        description="The metric on which the value depends: of the same subjects, or of their machines.",
         examples=["disk.bytes_per_s"],
     )
     degree: int = Field(

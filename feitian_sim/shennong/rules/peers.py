@@ -32,7 +32,7 @@ class PeersRule(ComparisonRule):
         default=3,
         ge=2,
         description="Peers with a sample, the subject included, that a comparison needs (count); default 3. Source: "
-        "with two nobody can say which of them is wrong.",
+        "with two it is undecidable which is the outlier.",
     )
 
     @property

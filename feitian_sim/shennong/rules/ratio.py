@@ -15,7 +15,7 @@ class RatioRule(Rule):
 
     kind: Literal["ratio"]
     over: str = Field(
-        description="The figure by which the first is divided: of the same subjects, or of their machines.",
+        description="The metric by which the first is divided: of the same subjects, or of their machines.",
         examples=["machine.memory_used_ratio"],
     )
 

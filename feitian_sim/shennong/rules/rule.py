@@ -76,8 +76,8 @@ class RuleOptions(StrictModel):
         examples=["slow-disk"],
     )
     figure: str = Field(
-        description="The figure that it watches: one of the machine, of its disks or of its processes, or a number that "
-        "processes give. `feitian list figures` shows them.",
+        description="The metric that it watches: one of the machine, of its disks or of its processes, or a gauge that "
+        "processes export. `feitian list figures` shows them.",
         examples=["disk.latency_s"],
     )
     above: float | str | None = Field(
@@ -151,7 +151,7 @@ class RuleOptions(StrictModel):
     )
     means: tuple[str, ...] = Field(
         default=(),
-        description="Kinds of faults that the rule is meant to notice; default none. Source: set by the experiment.",
+        description="Kinds of faults that the rule is meant to detect; default none. Source: set by the experiment.",
         examples=[["disk-slow"]],
     )
 
@@ -187,7 +187,7 @@ class Rule(RuleOptions):
     @model_validator(mode="after")
     def _limits_fit(self) -> Rule:
         if (self.above is None) == (self.below is None):
-            raise ValueError("give either above or below: the limit of the score from which on the condition holds")
+            raise ValueError("give either above or below: the limit of the score beyond which the condition holds")
         limit, clear = self.limits()
         if (clear > limit) if self.above is not None else (clear < limit):
             side, key = ("below", "above") if self.above is not None else ("above", "below")

@@ -20,7 +20,7 @@ class FlowsLoad(Load):
 
     kind: Literal["flows"]
     file: str = Field(
-        description="CSV, plain or .gz; machines are numbered through the racks. Looked for beside the scenario, in "
+        description="CSV, plain or .gz; machines are numbered through the racks. Searched beside the scenario, in "
         "--data DIR, $FEITIAN_DATA, ../shared/data."
     )
     offset: Duration = Field(

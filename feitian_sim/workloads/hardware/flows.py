@@ -36,7 +36,7 @@ class FlowReplay:
         if end_ns is not None and not any(self._begin_ns(flow) < end_ns for flow in self._flows):
             times_ns = sorted(flow.start_ns for flow in flows)
             where = outside_the_run(times_ns, self.config.offset, self.config.start, end_ns, "offset")
-            raise ScenarioError(f"{path}: none of its {len(flows)} flows begins in this run: {where}")
+            raise ScenarioError(f"{path}: none of its {len(flows)} flows starts in this run: {where}")
 
     def _begin_ns(self, flow: FlowRow) -> int:
         return self.config.start + flow.start_ns - self.config.offset

@@ -40,7 +40,7 @@ LOCK_METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.lock_wait_s",
         "s",
-        "Time from a client's wish for a lock until it holds it, the time to open a session included "
+        "Time from a client's request for a lock until it holds it, the time to open a session included "
         "(nuwa.lock_acquired). A client that still waits at the end of the run counts with the time until then.",
         _waited_s,
         label="Nuwa lock wait",
@@ -72,7 +72,7 @@ LOCK_METRICS: tuple[Metric, ...] = (
     Metric(
         "nuwa.fenced_count",
         "",
-        "Requests that guarded resources refused because a newer holder of the lock had used them "
+        "Requests that guarded resources rejected because a newer holder of the lock had used them "
         "(nuwa.resource_touched).",
         count(_TOUCHED, if_any=_TOUCHED, accepted=False),
         label="fenced requests of lock holders",

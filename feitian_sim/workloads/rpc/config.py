@@ -35,7 +35,7 @@ class Discovery(StrictModel):
     move_every: Duration | None = Field(
         default=None,
         gt=0,
-        description="Interval at which the oldest server ends and another begins on the next machine. Default: "
+        description="Interval at which the oldest server stops and another starts on the next machine. Default: "
         "servers do not move.",
     )
     leave_after: Duration = Field(
@@ -94,7 +94,7 @@ class RpcLoad(Load):
         default=True,
         description="Whether its calls count in the kuafu.rpc metrics; false for background load; default true.",
     )
-    stop: Duration | None = Field(default=None, description="No call begins after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No call starts after this time. Default: the end.")
     counted_above: int | None = Field(
         default=None,
         ge=1,

@@ -58,8 +58,7 @@ RPC_METRICS: tuple[Metric, ...] = (
     Metric(
         "kuafu.server_held_bytes",
         "B",
-        "The most bytes of unanswered requests that one server process of an rpc load held at any time "
-        "(kuafu.server_held).",
+        "Peak bytes of unanswered requests that one server process of an rpc load held at any time (kuafu.server_held).",
         largest("most_bytes", "kuafu.server_held"),
         label="peak backlog of an RPC server",
         category="level",

@@ -17,7 +17,7 @@ class WrongRequestsLoad(Load):
     kind: Literal["wrong-requests"]
     #: A subsystem that declares ``invalid_requests``; ``scenario/load_kinds.py`` fills in the choices.
     service: str = Field(
-        description="The service that is asked. A service of databases uses the first table of the first database that "
+        description="The service under test. A service of databases uses the first table of the first database that "
         "has tables; a service of applications, the first application without releases."
     )
     requests: int | None = Field(

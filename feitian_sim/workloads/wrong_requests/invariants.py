@@ -28,7 +28,7 @@ class WrongRequestsAreRefused(Invariant):
     id = "TN1"
     name = "tenants.invalid-requests-rejected"
     needs = _WRONG
-    claim = "a wrong request is refused with its code, whatever fails"
+    claim = "an invalid request is rejected with its error code, whatever fails"
 
     @on("wrong_requests.answered")
     def _answered(self, now_ns: int, fact: wrong_requests_facts.WrongRequestAnswered) -> None:
@@ -45,7 +45,7 @@ class RefusalsLeaveNothing(Invariant):
     id = "TN2"
     name = "tenants.rejections-have-no-effect"
     needs = _WRONG
-    claim = "a refused request changes nothing"
+    claim = "a rejected request changes nothing"
     remedy = "the wrong-requests load must end within the run: give it fewer requests, or a shorter think"
 
     def __init__(self) -> None:
@@ -99,7 +99,7 @@ class RefusalsCome(EndsInTime):
     id = "TN3"
     name = "tenants.invalid-requests-answered"
     needs = _WRONG
-    claim = "with a healthy core, a wrong request gets its refusal, and right requests after it are served"
+    claim = "with a healthy core, an invalid request is rejected, and valid requests after it are served"
 
     @on("wrong_requests.tried")
     def _tried(self, now_ns: int, fact: wrong_requests_facts.StepTried) -> None:
@@ -118,12 +118,12 @@ class VacatingEnds(EndsInTime):
     id = "TN4"
     name = "tenants.evacuations-finish"
     needs = ("maintenance",)
-    claim = "with a healthy core, a host, an agent of databases or a router is vacated when the operator asks for it"
+    claim = "with a healthy core, a host, an agent of databases or a router is drained when the operator requests it"
 
     @on("workloads.vacating_began")
     def _began(self, now_ns: int, fact: _Evacuation) -> None:
         if fact.machine in self._core:
-            self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the order to vacate {fact.role} on {fact.machine}"
+            self._open[f"{fact.role}@{fact.machine}"] = now_ns, f"the request to drain {fact.role} on {fact.machine}"
 
     @on("workloads.vacating_ended")
     def _ended(self, now_ns: int, fact: _Evacuation) -> None:

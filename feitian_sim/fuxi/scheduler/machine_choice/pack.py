@@ -21,4 +21,4 @@ class PackChoice(MachineChoice):
             if fullest:
                 has_latest = cluster.latest >= 0 and fullest >> cluster.latest & 1
                 return cluster.latest if has_latest else drawn_machine(fullest, cluster.stream)
-        raise AssertionError("every machine stands on a level")
+        raise AssertionError("every machine is on a level")

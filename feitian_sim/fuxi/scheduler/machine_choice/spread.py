@@ -23,7 +23,7 @@ class SpreadChoice(MachineChoice):
             emptiest = candidates & level
             if emptiest:
                 return next_machine(emptiest, max(0, start))
-        raise AssertionError("every machine stands on a level")
+        raise AssertionError("every machine is on a level")
 
     def at_once(self, cluster: Cluster, machine: int, shape: Shape, fit: int) -> int:
         """As many units as bring the machine down to the next level."""

@@ -31,13 +31,13 @@ class DayConfig(FileOrKeys):
         default=tuple(map(float, _FACTORS.split())),
         min_length=1,
         description="Factors of the rate, spread evenly over the day, between which it changes steadily (ratio). They "
-        "are scaled so that their mean is 1. Default: 24, least at night, four times as much in the evening. Source: own "
+        "are scaled so that their mean is 1. Default: 24, lowest at night, four times as high in the evening. Source: own "
         "assumption.",
     )
     file: str | None = Field(
         default=None,
         description="CSV with the columns timestamp and value at equal intervals, as those of NAB, in place of factors. "
-        "Looked for beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data. Default: none.",
+        "Searched beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data. Default: none.",
     )
 
     @model_validator(mode="after")
@@ -50,17 +50,15 @@ class DayConfig(FileOrKeys):
 class CrowdConfig(StrictModel):
     """Flash crowd: for a while many more users come than usual."""
 
-    at: Duration = Field(description="When it begins, as a time since the beginning of the run.")
-    factor: float = Field(
-        gt=1, description="Times the mean rate that come at its height, those of the day included (ratio)."
-    )
+    at: Duration = Field(description="Start time, measured from the start of the run.")
+    factor: float = Field(gt=1, description="Peak rate as a multiple of the mean rate, normal traffic included (ratio).")
     rise: Duration = Field(
         default=written("30s"),
         gt=0,
-        description="Time until it is at its height, and in which it ends; default 30s. Source: own assumption.",
+        description="Ramp-up time to the peak, and ramp-down time; default 30s. Source: own assumption.",
     )
     lasts: Duration = Field(
-        default=written("5m"), description="Time at its height, in time units; default 5m. Source: own assumption."
+        default=written("5m"), description="Time at the peak, in time units; default 5m. Source: own assumption."
     )
 
 
@@ -68,7 +66,7 @@ class WebLoad(Load):
     """Visits of users to a web application. A visit is a few pages, one after the other."""
 
     kind: Literal["web"]
-    application: str = Field(description="Name of the application, one of ace.applications. Visits begin when it serves.")
+    application: str = Field(description="Name of the application, one of ace.applications. Visits start when it serves.")
     arrival: PoissonArrival = Field(
         description="Pages per time, of all visits together and over the whole day: {kind: poisson, rate: 20/s}."
     )
@@ -88,7 +86,7 @@ class WebLoad(Load):
     think: DurationDistribution = Field(
         default={"kind": "exponential", "mean": "10s"},
         validate_default=True,
-        description="Time for which a user looks at a page; default exponential, mean 10s. Source: 7s in TPC-W.",
+        description="Think time of a user after each page; default exponential, mean 10s. Source: 7s in TPC-W.",
     )
     users: int = Field(default=10_000, ge=1, description="Different users (count); default 10000. Source: chosen.")
     items: int = Field(
@@ -102,9 +100,9 @@ class WebLoad(Load):
     patience: Duration = Field(
         default=written("30s"),
         gt=0,
-        description="Longest wait of a user for a page, in time units; default 30s. Source: own assumption.",
+        description="Timeout of a user's page request, in time units; default 30s. Source: own assumption.",
     )
-    stop: Duration | None = Field(default=None, description="No visit begins after this time. Default: the end.")
+    stop: Duration | None = Field(default=None, description="No visit starts after this time. Default: the end.")
     processes: int = Field(
         default=4,
         ge=1,

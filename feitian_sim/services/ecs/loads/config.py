@@ -51,7 +51,7 @@ class InstancesLoad(PacedLoad):
     )
     cores_busy: Ratio = Field(
         default=0.2,
-        description="Share of its virtual processors that an instance keeps busy (ratio); default 20%. Source: mean "
+        description="Share of its vCPUs that an instance keeps busy (ratio); default 20%. Source: mean "
         "use in published traces of clouds (Cortez and others, SOSP 2017, sec. 3.2).",
     )
     memory_write: float = Field(
@@ -66,10 +66,10 @@ class InstancesLoad(PacedLoad):
         default=0.0, ge=0, description="Blocks that an instance writes and flushes (1/s); default 0."
     )
     per_host: int = Field(
-        default=0, ge=0, description="Most instances of the load on one host (count); default 0: no limit."
+        default=0, ge=0, description="Maximum instances of the load on one host (count); default 0: no limit."
     )
     per_rack: int = Field(
-        default=0, ge=0, description="Most instances of the load in one rack (count); default 0: no limit."
+        default=0, ge=0, description="Maximum instances of the load in one rack (count); default 0: no limit."
     )
     spread: bool = Field(default=False, description="Whether they are spread over the racks evenly; default false.")
     changes: InstanceChanges = Field(
@@ -113,7 +113,7 @@ class InstanceTraceLoad(Load):
     )
     on_bad_row: Literal["error", "drop"] = Field(
         default="error",
-        description="What to do with a row that cannot be read: refuse the file (error), or skip the row (drop); default "
+        description="What to do with a row that cannot be read: reject the file (error), or skip the row (drop); default "
         "error.",
     )
     window_start: Duration | None = Field(
@@ -124,7 +124,7 @@ class InstanceTraceLoad(Load):
         gt=0,
         description="Share of the instances that is replayed, chosen by a hash of their names (ratio); default all.",
     )
-    limit: int | None = Field(default=None, ge=1, description="Most instances (count); default: no limit.")
+    limit: int | None = Field(default=None, ge=1, description="Maximum instances (count); default: no limit.")
     time_scale: float = Field(
         default=1.0,
         gt=0,
@@ -136,7 +136,7 @@ class InstanceTraceLoad(Load):
     image: str = Field(default="linux", description="The image; default linux.")
     cores_busy: Ratio = Field(
         default=0.2,
-        description="Share of its virtual processors that an instance keeps busy, where the trace does not say (ratio); "
+        description="Share of its vCPUs that an instance keeps busy, where the trace does not say (ratio); "
         "default 20%. Source: as for ecs-instances.",
     )
 

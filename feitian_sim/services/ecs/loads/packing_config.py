@@ -45,7 +45,7 @@ class PackingLoad(Load):
     )
     on_bad_row: Literal["error", "drop"] = Field(
         default="error",
-        description="What to do with a row that cannot be read: refuse the file (error), or skip the row (drop); "
+        description="What to do with a row that cannot be read: reject the file (error), or skip the row (drop); "
         "default error.",
     )
     policy: str | dict[str, Any] = Field(
@@ -57,7 +57,7 @@ class PackingLoad(Load):
         default=1.0,
         ge=1,
         le=64,
-        description="Virtual processors that are sold for each core of a host (ratio); default 1. Source: the default "
+        description="vCPUs that are sold for each core of a host (ratio); default 1. Source: the default "
         "of ecs.hosts.oversubscription.",
     )
     order: Literal["arrival", "shuffled"] = Field(
@@ -67,7 +67,7 @@ class PackingLoad(Load):
     ask: Multiple | None = Field(
         default=None,
         gt=0,
-        description="Requests come until they ask for this share of the hosts' GPUs, or of their virtual processors "
+        description="Requests arrive until they total this share of the hosts' GPUs, or of their vCPUs "
         "where hosts or requests have none (ratio): after the trace others that are drawn from it. Nothing leaves. "
         "Default: each request of the trace once, and instances leave at the end of their lifetimes.",
         examples=["130%"],

@@ -40,7 +40,7 @@ class FragmentationGradientDescent(HostPolicy):
     coverage: Ratio = Field(
         default=0.95,
         gt=0,
-        description="Share of all requests whose kinds are looked at, the most frequent first (ratio); default 95%. "
+        description="Share of all requests whose kinds are considered, the most frequent first (ratio); default 95%. "
         "Source: the simulator of the paper, podPopularityThreshold.",
     )
 

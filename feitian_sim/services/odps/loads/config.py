@@ -19,7 +19,7 @@ class OdpsQueriesLoad(PacedLoad):
     file: str | None = Field(
         default=None,
         description="Text file with statements, each ended by ';'. A comment '-- name: top-customers' before one names "
-        "it. Looked for beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data.",
+        "it. Searched beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data.",
     )
     queries: Mapping[str, str] = Field(default_factory=dict, description="Statements by name, instead of file.")
     only: tuple[str, ...] = Field(default=(), description="Names of the statements of file that run; default: all.")
@@ -29,7 +29,7 @@ class OdpsQueriesLoad(PacedLoad):
     answers: bool | None = Field(
         default=None,
         description="Whether clients want the rows of answers; default: where the rows of all tables are known. With "
-        "true, a query on a table of which only statistics are known is refused.",
+        "true, a query on a table of which only statistics are known is rejected.",
     )
     keep: int = Field(
         default=1000,

@@ -12,7 +12,7 @@ from feitian_sim.workloads.history_config import HistoryLoad
 from feitian_sim.workloads.paced_config import Load, PacedLoad, weight
 from feitian_sim.workloads.popularity_config import Popularity
 
-_WHERE = "Looked for beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data."
+_WHERE = "Searched beside the scenario, in --data DIR, $FEITIAN_DATA, ../shared/data."
 
 
 class ObjectRatios(StrictModel):
@@ -20,7 +20,7 @@ class ObjectRatios(StrictModel):
 
     get: float = weight("reads of whole objects")
     put: float = weight("writes of objects")
-    head: float = weight("questions for what is known of an object")
+    head: float = weight("reads of an object's metadata")
     list: float = weight("lists of 100 objects")
     delete: float = weight("deletions")
     copy_: float = Field(default=0, ge=0, alias="copy", description="Weight of copies; default 0.")
@@ -117,7 +117,7 @@ class ObjectHistoryRatios(StrictModel):
 
     get: float = weight("reads of an object", 4)
     part: float = weight("reads of a part of an object")
-    head: float = weight("questions for an object's entity tag")
+    head: float = weight("queries of an object's entity tag")
     put: float = weight("writes of an object", 3)
     insert: float = weight("writes on condition that there is no such object", 1)
     upload: float = weight("writes of a larger object in two parts", 1)
@@ -148,7 +148,7 @@ class ObjectHistoryLoad(HistoryLoad):
         default=1000,
         ge=1,
         le=1000,
-        description="Objects on one page of a list (count); default 1000. Source: the most that the service allows.",
+        description="Objects on one page of a list (count); default 1000. Source: the maximum that the service allows.",
     )
     versioning: bool = Field(
         default=False, description="Whether the bucket keeps the versions of its objects (no unit); default false."
@@ -156,7 +156,7 @@ class ObjectHistoryLoad(HistoryLoad):
     delete_all: bool = Field(
         default=False,
         description="Whether all objects and the bucket are deleted when the last operation has ended (no unit); default "
-        "false. `feitian check` then looks for files that are left, so check.converge must be above "
+        "false. `feitian check` then checks for leftover files, so check.converge must be above "
         "oss.space.collect_after and collect_every together.",
     )
 

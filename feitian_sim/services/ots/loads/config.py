@@ -67,10 +67,10 @@ class YcsbKeys(StrictModel):
         f"default uniform. {_SOURCE}",
     )
     minscanlength: int | None = Field(
-        default=1, ge=1, description=f"Least records of a scan (count); default 1. {_SOURCE}"
+        default=1, ge=1, description=f"Minimum records of a scan (count); default 1. {_SOURCE}"
     )
     maxscanlength: int | None = Field(
-        default=1000, ge=1, description=f"Most records of a scan (count); default 1000. {_SOURCE}"
+        default=1000, ge=1, description=f"Maximum records of a scan (count); default 1000. {_SOURCE}"
     )
     scanlengthdistribution: Literal["uniform"] | None = Field(
         default="uniform", description=f"Distribution of the length of scans: uniform, the only one. {_SOURCE}"
@@ -137,7 +137,7 @@ class YcsbLoad(PacedLoad, YcsbKeys):
     )
     file: str | None = Field(
         default=None,
-        description="Property file of YCSB, as it is. Looked for beside the scenario, in --data DIR, $FEITIAN_DATA, "
+        description="Property file of YCSB, as it is. Searched beside the scenario, in --data DIR, $FEITIAN_DATA, "
         "../shared/data. Default: none.",
     )
     processes: int = Field(
@@ -198,7 +198,7 @@ def misfits(load: YcsbLoad, of: YcsbProperties, tables: Iterable[TableConfig]) -
     if not table.records:
         return
     if load.recordcount not in (None, table.records):
-        yield "recordcount", f"table {table.name} has {table.records} records at the beginning: leave recordcount out"
+        yield "recordcount", f"table {table.name} has {table.records} records at the start: leave recordcount out"
     for key, asked, there in (
         ("fieldcount", of.fieldcount, table.fields),
         ("fieldlength", of.fieldlength, table.field_size),

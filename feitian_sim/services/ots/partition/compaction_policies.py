@@ -53,7 +53,7 @@ class LevelledCompaction(CompactionPolicy):
     level0_files: int = Field(
         default=4,
         ge=1,
-        description="Files of level 0 from which on it is merged into level 1 (count); default 4. Source: "
+        description="Files in level 0 that trigger a merge into level 1 (count); default 4. Source: "
         "level0_file_num_compaction_trigger of RocksDB.",
     )
     level1: Size = Field(
@@ -122,7 +122,7 @@ class TieredCompaction(CompactionPolicy):
     smallest: Size = Field(
         default=written("64MiB"),
         gt=0,
-        description="Size of a run of level 0, by which data that is there at the beginning finds its level, in size "
+        description="Size of a run of level 0, which determines the level of the initial data, in size "
         "units; default 64MiB. Source: the default of the memtable.",
     )
 

@@ -116,7 +116,7 @@ class InitialRows:
                     if not path:
                         missing = sum(each.count * each.row_bytes for each in self._tables)
                         raise ScenarioError(
-                            f"the tables have {missing} bytes of rows at the beginning, and pangu.dataset has too few "
+                            f"the tables have {missing} bytes of initial rows, and pangu.dataset has too few "
                             "files for them: give it a larger 'bytes'"
                         )
                     until = min(end, first + rows_in_file(size_bytes, block_bytes, table.row_bytes))

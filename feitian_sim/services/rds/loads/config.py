@@ -16,9 +16,9 @@ class TpccWeights(StrictModel):
 
     new_order: float = weight("new orders", 45)
     payment: float = weight("payments", 43)
-    order_status: float = weight("questions for a customer's last order", 4)
+    order_status: float = weight("queries of a customer's last order", 4)
     delivery: float = weight("deliveries of ten orders", 4)
-    stock_level: float = weight("questions for what is out of stock", 4)
+    stock_level: float = weight("queries of low stock levels", 4)
 
     @model_validator(mode="after")
     def _something(self) -> TpccWeights:
@@ -42,7 +42,7 @@ class RdsOltpLoad(PacedLoad, FileOrKeys):
     )
     file: str | None = Field(
         default=None,
-        description="Configuration of BenchBase whose mix it has, instead of weights. Looked for beside the scenario, "
+        description="Configuration of BenchBase whose mix it has, instead of weights. Searched for beside the scenario, "
         "in --data DIR, $FEITIAN_DATA, ../shared/data. Default: none.",
     )
     terminal_waits: bool = Field(
@@ -77,7 +77,7 @@ class RdsBankLoad(Load):
     transfer: float = weight("transfers", 1)
     read_replica: float = weight("reads of all accounts from a replica")
     most: int = Field(
-        default=5, ge=1, description="Most money in a transfer (no unit); default 5. Source: Jepsen's tests/bank.clj."
+        default=5, ge=1, description="Maximum amount of a transfer (no unit); default 5. Source: Jepsen's tests/bank.clj."
     )
 
     @model_validator(mode="after")
