@@ -47,7 +47,7 @@ def run(
     output: str | Path | None = None,
     *,
     data: str | Path | None = None,
-    twin: bool | None = None,
+    baseline: bool | None = None,
     figures: bool = False,
     subsystems: Iterable[Subsystem] | None = None,
 ) -> Results:
@@ -71,7 +71,7 @@ def run(
         runs=runs,
         output=Path(output) if output is not None else Path("results"),
         data=Path(data) if data is not None else None,
-        twin=twin,
+        baseline=baseline,
         render=report if figures else None,
         subsystems=tuple(subsystems) if subsystems is not None else SUBSYSTEMS,
     )

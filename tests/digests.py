@@ -160,8 +160,8 @@ def from_resolved(loaded: Loaded) -> Loaded:
 def _moved_forward(scenario: Scenario) -> list[str]:
     starts = [getattr(workload, "start", None) or 0 for workload in scenario.load]
     settings = [f"load[{index}].start={_LOAD_START_NS}ns" for index, ns in enumerate(starts) if ns > _LOAD_START_NS]
-    orders = scenario.dayu.orders if scenario.dayu else ()
-    for key, events in (("faults", scenario.faults), ("operations", scenario.operations), ("dayu.orders", orders)):
+    orders = scenario.dayu.commands if scenario.dayu else ()
+    for key, events in (("faults", scenario.faults), ("operations", scenario.operations), ("dayu.commands", orders)):
         first_ns, index = min(((event.at, index) for index, event in enumerate(events) if event.at), default=(0, 0))
         if first_ns > _FIRST_EVENT_NS:
             settings.append(f"{key}[{index}].at={_FIRST_EVENT_NS}ns")

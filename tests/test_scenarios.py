@@ -85,7 +85,7 @@ def test_a_year_of_disk_failures_is_accounted_for(data_dir: Path, scenarios: Pat
         metrics["faults.trace_kept_count"] + metrics["faults.trace_dropped_count"]
     )
     assert metrics["faults.trace_kept_count"] == (
-        metrics["faults.injected_count"] + metrics["faults.trace_absorbed_count"]
+        metrics["faults.injected_count"] + metrics["faults.trace_no_effect_count"]
     )
     assert metrics["faults.trace_unaccounted_count"] == 0
     assert metrics["pangu.replicas_affected_count"] > 0

@@ -28,7 +28,7 @@ class BudgetConfig(StrictModel):
         description="Machines whose disks are lost with all on them, over the whole run, beside servers_down (count); "
         "default 0.",
     )
-    lost_instead: float = Field(
+    disk_loss_probability: float = Field(
         default=0.0,
         ge=0,
         le=1,
@@ -72,10 +72,10 @@ class EndEarlyConfig(StrictModel):
         description="How long there must have been no election since the core was healed. Source: choose three election "
         "timeouts of the scenario.",
     )
-    look_every: Duration = Field(
+    check_every: Duration = Field(
         default=written("50ms"), gt=0, description="Interval at which this is tested; default 50ms."
     )
-    whole: float = Field(
+    full_run_share: float = Field(
         default=0.25,
         ge=0,
         le=1,
@@ -91,8 +91,8 @@ class CheckConfig(StrictModel):
     )
     profile: str = Field(
         default="swarm",
-        description="swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, races or none; default "
-        "swarm.",
+        description="swarm, crash-heavy, network, disks, gray, clocks, operator, leader-conflicts, amnesia, races or "
+        "none; default swarm.",
     )
     faults_until: Duration = Field(
         default=written("3s"), gt=0, description="Faults are drawn up to this time, then the core is healed; default 3s."

@@ -52,7 +52,8 @@ class _Checked:
 @click.option(
     "--profile",
     metavar="NAME",
-    help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, duels, amnesia, races, none.",
+    help="Kind of faults: swarm, crash-heavy, network, disks, gray, clocks, operator, leader-conflicts, "
+    "amnesia, races, none.",
 )
 @click.option("--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key of the scenario. Repeatable.")
 @click.option("--coverage", is_flag=True, help="Count the faults, messages, errors and invariants that were exercised.")

@@ -49,7 +49,11 @@ def _of_scenario(command: Command) -> Command:
         click.option("--json", "as_json", is_flag=True, help="Print one JSON document."),
         click.option("--data", type=click.Path(path_type=Path), metavar="DIR", help="Folder with published traces."),
         click.option(
-            "--set", "overrides", multiple=True, metavar="KEY=VALUE", help="Set a key: dayu.care.batch=5%. Repeatable."
+            "--set",
+            "overrides",
+            multiple=True,
+            metavar="KEY=VALUE",
+            help="Set a key: dayu.strategy.batch=5%. Repeatable.",
         ),
     ):
         command = option(command)
@@ -93,7 +97,7 @@ def plan_command(file: Path, overrides: tuple[str, ...], data: Path | None, as_j
     for rollout in rollouts:
         _print_plan(rollout)
     alarm = " and Shennong has no alarm about them" if loaded.scenario.shennong is not None else ""
-    asked = ", and the operator says so" if config.ask else ""
+    asked = ", and the operator says so" if config.manual_approval else ""
     click.echo(f"A gate opens when the processes before it have run for their time{alarm}{asked}.")
     click.echo(f"Next     feitian dayu apply {file}")
 

@@ -32,11 +32,11 @@ if TYPE_CHECKING:
 @click.option("--events", is_flag=True, help="Also store checkpoints of the events, for feitian diff.")
 @click.option("--event-lines", is_flag=True, help="Also store every event, for feitian diff after a change of code.")
 @click.option("--keep-going", is_flag=True, help="Skip rows of traces that cannot be read, and count them.")
-@click.option("--twin", is_flag=True, help="Also run without the faults, and show both in the figures.")
+@click.option("--baseline", is_flag=True, help="Also run without the faults, and show both in the figures.")
 def run_command(
     file: Path, seed: int | None, runs: int | None, overrides: tuple[str, ...], output: Path, as_json: bool,
     quiet: bool, data: Path | None, no_figures: bool, events: bool, event_lines: bool,
-    keep_going: bool, twin: bool, everything: bool,
+    keep_going: bool, baseline: bool, everything: bool,
 ) -> ExitCode:  # fmt: skip
     """Run the scenario FILE and write results/<name>-<hash>: tables, summary, figures, report.html.
 
@@ -67,7 +67,7 @@ def run_command(
         runs=runs,
         output=output,
         data=data,
-        twin=twin or None,
+        baseline=baseline or None,
         events="lines" if event_lines else "checkpoints" if events else "",
         render=None if no_figures else draw,
         on_results=show,

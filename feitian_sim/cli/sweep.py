@@ -134,8 +134,8 @@ def warn_of(file: Path, options: SweepOptions) -> None:
     data = (options.data,) if options.data else ()
     base = load(file, options.overrides, options.seed, options.runs, data)
     said: dict[str, None] = {}
-    if base.scenario.twin:
-        said["twin has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"] = None
+    if base.scenario.baseline:
+        said["baseline has no effect in a sweep or comparison: only `feitian run` adds a fault-free run"] = None
     for point in points_of(axes_of(base, options.axes)):
         loaded = load(file, (*options.overrides, *point.overrides), options.seed, options.runs, data)
         said.update(dict.fromkeys(str(warning) for warning in loaded.warnings))

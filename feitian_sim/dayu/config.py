@@ -34,7 +34,7 @@ class PackageConfig(ReleaseConfig):
         description="A process that does not serve this long after its start counts as failed, in time units; default 2m. "
         "Source: own assumption, more than a recovery takes.",
     )
-    way_back: bool = Field(
+    can_roll_back: bool = Field(
         default=True, description="Whether it can be rolled back to the previous version; default true."
     )
 
@@ -53,7 +53,7 @@ class CareConfig(StrictModel):
         description="Machines of each role that get a new version first; default 1. Others replace those that are "
         "unreachable or out of service. Source: own assumption, the minimum that shows anything.",
     )
-    canary_for: Duration = Field(
+    canary_duration: Duration = Field(
         default=written("5m"),
         description="How long they must serve with it, monitored and without interruption, before the gate opens, in "
         "time units; default 5m. Source: own assumption.",
@@ -69,7 +69,7 @@ class CareConfig(StrictModel):
         default=written("30s"),
         description="How long a batch runs before its gate, in time units; default 30s. Source: two periods of Shennong.",
     )
-    at_once: dict[str, Annotated[int, Field(ge=1)]] = Field(
+    max_unavailable: dict[str, Annotated[int, Field(ge=1)]] = Field(
         default={},
         description="Servers of single roles that are restarted at once, in place of `batch`; default: one of a group "
         "that elects a leader. A batch never goes beyond one rack, whatever the number.",
@@ -120,8 +120,8 @@ class DayuConfig(StrictModel):
     )
     version: Version = Field(default="1.0", description="The initial version of all modules (no unit); default 1.0.")
     releases: tuple[PackageConfig, ...] = Field(default=(), description="Releases other than the initial one.")
-    care: CareConfig = Field(default_factory=CareConfig, description="The rollout strategy.")
-    orders: tuple[DayuOrder, ...] = Field(default=(), description="The operator's commands, with their times.")
+    strategy: CareConfig = Field(default_factory=CareConfig, description="The rollout strategy.")
+    commands: tuple[DayuOrder, ...] = Field(default=(), description="The operator's commands, with their times.")
     spread: OneSourceSpreadConfig = Field(
         default_factory=OneSourceSpreadConfig, description="How packages spread from machine to machine."
     )
@@ -130,7 +130,7 @@ class DayuConfig(StrictModel):
         default=False,
         description="Whether the machines start without software, so that Dayu deploys the platform; default false.",
     )
-    patience: Duration = Field(
+    node_timeout: Duration = Field(
         default=written("1m"),
         gt=0,
         description="Timeout after which a silent machine is skipped; it gets its versions when it returns, in "
@@ -141,7 +141,7 @@ class DayuConfig(StrictModel):
         gt=0,
         description="Pause before retrying a machine or a service that did not answer, in time units; default 5s.",
     )
-    ask: bool = Field(
+    manual_approval: bool = Field(
         default=False,
         description="Whether each gate needs manual approval; default false. The run ends at the first gate without "
         "an answer.",

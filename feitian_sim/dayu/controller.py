@@ -229,10 +229,10 @@ class Controller:
 
         def failed(_: CallError) -> None:
             silent_ns = self._sim.now - since_ns
-            if silent_ns >= self._config.patience and machine not in self._database.away:
+            if silent_ns >= self._config.node_timeout and machine not in self._database.away:
                 self._log.propose(NoteAway(machine, since_ns), lambda _: self.look())
             # Backoff: the longer a machine has been offline, the less often it is retried.
-            pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.patience)
+            pause_ns = min(max(self._config.retry, silent_ns // 4), self._config.node_timeout)
             self._process.later(pause_ns, self._tell_next, machine, since_ns)
 
         def answered(_: ProcessState) -> None:
@@ -253,7 +253,7 @@ class Controller:
         if self._is_over:
             return
         role = self._database.role(name)
-        if not role.is_group or self._config.care.allow_outage or self._serves_nobody:
+        if not role.is_group or self._config.strategy.allow_outage or self._serves_nobody:
             self._install(machine, name)
             return
 
@@ -320,7 +320,7 @@ class Controller:
         return rollout is not None and rollout.what == "deploy"
 
     def _most_at_once(self, role: str) -> int | None:
-        return None if self._serves_nobody else most_at_once(self._database.role(role), self._config.care)
+        return None if self._serves_nobody else most_at_once(self._database.role(role), self._config.strategy)
 
     def _note_back(self, machine: str) -> None:
         if machine in self._database.away:
@@ -336,7 +336,7 @@ class Controller:
         elif all(machine in database.away or database.is_off(machine) for machine in rollout.ordered):
             self._batch_lost(rollout, place)
         else:
-            soak = Soak(self._testers(rollout), batch.soak_ns, self._config.patience, self._sim.now)
+            soak = Soak(self._testers(rollout), batch.soak_ns, self._config.node_timeout, self._sim.now)
             self._process.later(min(_ALARMS_NS, batch.soak_ns), self._poll, rollout, place, soak, "")
 
     def _testers(self, rollout: Rollout) -> tuple[str, ...]:
@@ -410,7 +410,9 @@ class Controller:
             return
         config = self._config
         answers = config.answers[self._database.asked :]
-        decision = decide_gate(rollout.what, found, config.care.on_alarm, interactive=config.ask, answers=answers)
+        decision = decide_gate(
+            rollout.what, found, config.strategy.on_alarm, interactive=config.manual_approval, answers=answers
+        )
         if decision is None:
             self._sim.emit(GateWaits(rollout.number, place, found))
             self._sim.end("a gate waits for the operator; `feitian dayu apply FILE --step` asks")

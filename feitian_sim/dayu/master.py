@@ -162,7 +162,7 @@ class DayuMaster:
                     for module, version in versions.items()
                     if installed.get(module) != version or not database.is_settled(module)
                 }
-                batches = rollout_plan(new, installed, database.roles, config.packages(installed), config.care)
+                batches = rollout_plan(new, installed, database.roles, config.packages(installed), config.strategy)
             else:
                 batches = deployment_plan(dict.fromkeys(installed, config.version), database.roles)
         except PlanRefused as refused:

@@ -179,7 +179,7 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     Metric(
-        "dayu.machines_hit_count",
+        "dayu.bad_version_machines_count",
         "",
         "Machines that ran a version which was rolled back or stopped (dayu.rollout_ended), or a release with a defect "
         "(dayu.bad_release) whose rollout completed or had not ended (dayu.installed).",
@@ -242,7 +242,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "dayu.away_s",
+        "dayu.node_offline_s",
         "s",
         "Time from the last answer of a machine that rollouts skipped as offline until it ran its desired versions "
         "(dayu.node_back). One that had not returned counts with the time until the end of the run.",
@@ -253,7 +253,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "dayu.refused_count",
+        "dayu.rejected_count",
         "",
         "Rollouts that were rejected before anything was touched (dayu.rollout_refused).",
         count("dayu.rollout_refused", if_any="dayu.rollout_begun"),
@@ -262,7 +262,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "dayu.spread_over_best_ratio",
+        "dayu.spread_over_optimal_ratio",
         "",
         "Time until the last machine had a package (dayu.package_fetched), over the shortest in which that is possible: "
         "(1 + floor(log2 N) / M) F / u, for N machines that each send u bytes a second, and a package of F bytes in M "

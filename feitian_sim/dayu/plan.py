@@ -187,7 +187,7 @@ def in_order(
 
 def most_at_once(role: Role, care: CareConfig) -> int:
     """Largest number of processes of a role that may be restarted at one time."""
-    return care.at_once.get(role.name, 1 if role.is_group else max(1, int(len(role.machines) * care.batch)))
+    return care.max_unavailable.get(role.name, 1 if role.is_group else max(1, int(len(role.machines) * care.batch)))
 
 
 def rack_of(machine: str) -> str:
@@ -202,19 +202,19 @@ def role_batches(role: Role, version: str, care: CareConfig, busy: Collection[st
         if count - at_once < role.quorum and not care.allow_outage:
             needed = f"a majority is {role.quorum}" if role.has_log else "one must run"
             raise PlanRefused(
-                ("care", "at_once", role.name),
+                ("strategy", "max_unavailable", role.name),
                 f"{at_once} of the {count} servers of {role.name} at once leave {max(0, count - at_once)}, and {needed}: "
-                "restart fewer at once, run more of them, or set dayu.care.allow_outage",
+                "restart fewer at once, run more of them, or set dayu.strategy.allow_outage",
             )
         for first in range(0, count, at_once):
             is_first = first == 0
-            soak_ns = care.canary_for if is_first and care.canary else care.soak
+            soak_ns = care.canary_duration if is_first and care.canary else care.soak
             yield Batch(role.name, version, role.machines, min(at_once, count - first), soak_ns, is_first)
         return
     canary = tuple(sorted(role.machines, key=lambda machine: machine in busy)[: care.canary])
     rest = [machine for machine in role.machines if machine not in canary]
     if canary:
-        yield Batch(role.name, version, canary, len(canary), care.canary_for, is_canary=True)
+        yield Batch(role.name, version, canary, len(canary), care.canary_duration, is_canary=True)
     racks: dict[str, list[str]] = {}
     for machine in rest:
         racks.setdefault(rack_of(machine), []).append(machine)
@@ -228,10 +228,10 @@ def _check_ways_back(packages: Sequence[PackageConfig], before: Sequence[Package
     """Check that each package can be rolled back if a gate may require it, and installed over ``before``."""
     for package, old in zip(packages, before, strict=True):
         name, version = package.module, package.version
-        if not package.way_back and care.on_alarm == "rollback":
-            text = f"{name} {version} has no rollback, which a gate may need: set dayu.care.on_alarm to pause or stop"
+        if not package.can_roll_back and care.on_alarm == "rollback":
+            text = f"{name} {version} has no rollback, which a gate may need: set dayu.strategy.on_alarm to pause or stop"
             raise PlanRefused(("releases", name), text)
-        if old is not None and not old.way_back and version_numbers(version) < version_numbers(old.version):
+        if old is not None and not old.can_roll_back and version_numbers(version) < version_numbers(old.version):
             text = f"{name} {old.version} has no way back: {version} cannot be installed over it"
             raise PlanRefused(("versions", name), text)
 

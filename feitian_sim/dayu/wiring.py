@@ -167,7 +167,7 @@ class DayuCell:
         self._tell_checkers()
         if self._config.bare:
             self._order("deploy", ())
-        for number, order in enumerate(self._config.orders):
+        for number, order in enumerate(self._config.commands):
             if isinstance(order, UpgradeOrder):
                 self._sim.call_at(order.at, self._order, f"order {number}", tuple(order.versions.items()))
             else:
@@ -175,10 +175,10 @@ class DayuCell:
                 self._sim.call_at(order.at, self.operator.ask_leader, message, noop)
 
     def _tell_checkers(self) -> None:
-        sim, care = self._sim, self._config.care
-        sim.trace(CareTaken, self._config.version, care.canary_for, care.soak, care.batch)
+        sim, care = self._sim, self._config.strategy
+        sim.trace(CareTaken, self._config.version, care.canary_duration, care.soak, care.batch)
         for role in self.roles:
-            keeps_majority, at_once = role.is_group and not care.allow_outage, care.at_once.get(role.name, 0)
+            keeps_majority, at_once = role.is_group and not care.allow_outage, care.max_unavailable.get(role.name, 0)
             sim.trace(RoleKnown, role.name, " ".join(role.machines), role.is_group, keeps_majority, at_once, role.has_log)
         for release in self._config.releases:
             for module, version in release.needs.items():
@@ -213,8 +213,8 @@ def cache_settings(config: DayuConfig, cluster: ClusterConfig) -> CacheSettings:
         facts=PackageFacts(PackageFetched, PieceStored, PackageUnpacked, PieceHandedOn),
         call_ns=_CALL_NS,
         retry_ns=SECOND,
-        patience_ns=config.patience,
-        missing_ns=config.patience,
+        patience_ns=config.node_timeout,
+        missing_ns=config.node_timeout,
         margin_ns=SECOND,
         imports=imports_at_full_speed(cluster),
     )

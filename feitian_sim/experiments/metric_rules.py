@@ -48,7 +48,7 @@ def caused_by(scenario: Scenario) -> tuple[Category, ...]:
     disruptions = (
         scenario.operations,
         scenario.check is not None,
-        dayu is not None and (dayu.orders or dayu.bare),
+        dayu is not None and (dayu.commands or dayu.bare),
         ace is not None and any(application.releases for application in ace.applications),
         any(kind.disruptive and kind.name in scenario.load_kinds for kind in scenario.known_load_kinds),
     )

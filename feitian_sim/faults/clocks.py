@@ -147,7 +147,7 @@ class ClockFreeze(Fault):
     kind: Literal["clock-freeze"]
     target: Target = Field(description=_WHOSE)
     which: Which = Field(default="both", description="Which reading: wall, monotonic or both; default both.")
-    then: Literal["jumps", "goes-on"] = Field(
+    then: Literal["jumps", "resumes"] = Field(
         default="jumps",
         description="At the end it jumps over the frozen time, or continues from where it stopped; default jumps.",
     )

@@ -44,7 +44,7 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "faults.lasting_count",
+        "faults.active_at_end_count",
         "",
         "Faults that had not ended when the run did, permanent ones included (faults.started without faults.ended).",
         lambda tables: float(tables.count("faults.started") - tables.count("faults.ended")),
@@ -52,7 +52,7 @@ METRICS: tuple[Metric, ...] = (
         category="level",
     ),
     Metric(
-        "faults.absorbed_count",
+        "faults.no_effect_count",
         "",
         "Number of faults.absorbed facts: faults without effect, for example on a disk that had failed already.",
         count("faults.absorbed"),
@@ -84,7 +84,7 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "faults.trace_absorbed_count",
+        "faults.trace_no_effect_count",
         "",
         "Failures of traces without effect: faults.absorbed facts of faults that read a trace.",
         _absorbed,

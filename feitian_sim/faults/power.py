@@ -28,7 +28,7 @@ class RackPowerLoss(Fault):
     by: Literal["rack", "power-domain"] = Field(
         default="rack", description="What the target's mode draws: single racks, or whole power domains. Default rack."
     )
-    not_returning: Ratio = Field(
+    machine_loss_probability: Ratio = Field(
         default=0.0,
         description="How likely each machine is not to come back with the power, and to be lost with its disks; default "
         "0%. Source: 0.5 to 1 % after a power outage, Cidon et al., ATC 2013.",
@@ -56,12 +56,14 @@ class RackPowerLoss(Fault):
         """Cut the power. When it returns, machines that crashed for another reason stay down."""
         rack = context.datacenter.rack(target)
         restore = context.hold("power", target, partial(rack.lose_power, self.kind), rack.restore_power)
-        if not self.not_returning:
+        if not self.machine_loss_probability:
             return restore
 
         def end() -> None:
             for machine in rack.machines:
-                if streams(machine.name, "not returning").uniform() < self.not_returning and not is_lost(machine):
+                if streams(machine.name, "not returning").uniform() < self.machine_loss_probability and not is_lost(
+                    machine
+                ):
                     replace = lose(context, machine, self.kind)
                     after_ns = lasting_ns(self.replace_after, machine.name, streams)
                     if after_ns is not None:
@@ -115,10 +117,10 @@ class ClusterBrownout(Fault):
         ge=1,
         description="How many times slower cores are (factor); default 2. Source: own assumption: half the clock rate.",
     )
-    dark: float = Field(
+    power_loss_probability: float = Field(
         default=0.0, ge=0, le=1, description="How likely each machine is to lose power (probability); default 0."
     )
-    dark_for: Duration = Field(
+    power_loss_duration: Duration = Field(
         default=written("1s"),
         gt=0,
         description="How long such a machine has no power, at most as long as the fault lasts, in time units; default "
@@ -128,12 +130,12 @@ class ClusterBrownout(Fault):
 
     @model_validator(mode="after")
     def _does_something(self) -> ClusterBrownout:
-        if self.factor == 1 and not self.dark:
+        if self.factor == 1 and not self.power_loss_probability:
             raise ValueError("cluster-brownout changes nothing: say factor above 1, or dark above 0")
         return self
 
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
-        """Throttle the cores and, if it is drawn, cut the power, which returns after ``dark_for``."""
+        """Throttle the cores and, if it is drawn, cut the power, which returns after ``power_loss_duration``."""
         machine = context.datacenter.machine(target)
         speed_up = context.slow_down(machine, target, self.factor)
         restores: list[Undo] = []
@@ -142,9 +144,9 @@ class ClusterBrownout(Fault):
             if restores:
                 restores.pop()()
 
-        if streams(target, "dark").uniform() < self.dark:
+        if streams(target, "dark").uniform() < self.power_loss_probability:
             restores.append(_cut_feed(context, machine, self.kind))
-            context.sim.call_later(self.dark_for, restore)
+            context.sim.call_later(self.power_loss_duration, restore)
 
         def end() -> None:
             restore()

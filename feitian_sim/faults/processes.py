@@ -227,7 +227,7 @@ class MemoryLeak(ProcessFault):
     loses_replicas: ClassVar[bool] = False
     kind: Literal["memory-leak"]
     target: Target = Field(description="Whose process: needs role or leader.")
-    leaks: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
+    leak_rate: Annotated[Bandwidth, Gt(0), DRAWN] = Field(
         description="Memory that it takes for each unit of time: 50MB/s, 300kB/s."
     )
     duration: DurationDistribution | None = Field(
@@ -242,7 +242,7 @@ class MemoryLeak(ProcessFault):
     def begin(self, context: FaultContext, target: str, streams: Streams) -> Undo:
         """Leak, beside other such faults."""
         process = _process(context, target)
-        return process.machine.memory.leak(process, self.leaks // 8)
+        return process.machine.memory.leak(process, self.leak_rate // 8)
 
 
 class ProcessRestartStorm(ProcessFault):

@@ -185,7 +185,7 @@ def _clock(draw: FaultSampler) -> Line:
     if kind == "strobe":
         interval = f"{int(draw.between(1, 200) * 1000)}us"
         return {"kind": "clock-strobe", **when, "by": by, "interval": interval, "target": target}
-    then = "jumps" if draw.targets.needs_wall_clocks else draw.of(("jumps", "goes-on"))
+    then = "jumps" if draw.targets.needs_wall_clocks else draw.of(("jumps", "resumes"))
     return {"kind": "clock-freeze", **when, "which": "wall", "then": then, "target": target}
 
 
@@ -207,8 +207,8 @@ def _strip(draw: FaultSampler) -> Line:
 
 def _brownout(draw: FaultSampler) -> Line:
     line: Line = {"kind": "cluster-brownout", **draw.when(1500, 50), "factor": round(draw.between(1.2, 8), 1)}
-    dark_for = f"{int(draw.between(10, 800) * 1000)}us"
-    return {**line, "dark": draw.of((0.0, 0.1, 0.3, 0.6)), "dark_for": dark_for}
+    power_loss_duration = f"{int(draw.between(10, 800) * 1000)}us"
+    return {**line, "power_loss_probability": draw.of((0.0, 0.1, 0.3, 0.6)), "power_loss_duration": power_loss_duration}
 
 
 def _rolling(draw: FaultSampler) -> Line:
@@ -283,7 +283,7 @@ def _leak(draw: FaultSampler) -> Line:
     when = draw.when(2000, 50)
     # So fast that the memory is full up to four times while it lasts, or only half.
     bytes_per_s = draw.targets.memory_bytes * draw.between(0.5, 4) * 1e6 / int(when["duration"].removesuffix("us"))
-    return {"kind": "memory-leak", **when, "leaks": f"{int(bytes_per_s / 1e6) + 1}MB/s", "target": draw.process()}
+    return {"kind": "memory-leak", **when, "leak_rate": f"{int(bytes_per_s / 1e6) + 1}MB/s", "target": draw.process()}
 
 
 def _runaway(draw: FaultSampler) -> Line:
@@ -383,8 +383,10 @@ PROFILES: Mapping[str, Profile] = MappingProxyType(
         "gray": Profile(dict.fromkeys(_GRAY, 0.7) | dict.fromkeys(("narrow", "no-launch", "leak", "runaway"), 0.25), 4),
         "clocks": Profile({"clock": 1.0, "partition": 0.6, "kill": 0.3, "pause": 0.3, "delay": 0.3}, 4),
         "operator": Profile({"kill": 1.0, "rolling": 0.9, "storm": 0.3}, 6),
-        "duels": Profile(
-            {"chairs": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5}, 4
+        "leader-conflicts": Profile(
+            {"chairs": 1.0, "crash-when-asked": 0.7, "slow-disk": 0.3, "pause": 0.3, "reset": 0.5, "kill": 0.5},
+            4,
+            stream="duels",
         ),
         "races": Profile({"absence": 1.0, "unwatched": 1.0, "kill": 0.5, "overtaking": 0.5, "pause": 0.3}, 4),
         "amnesia": Profile({"alone": 1.0, "bridge": 1.0, "forgetful": 1.0}, 3),

@@ -166,7 +166,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "fuxi.decision_longest_s",
+        "fuxi.decision_max_s",
         "s",
         "The longest time from a request's arrival at the FuxiMaster until its decision, as in fuxi.decision_s.",
         _decision_longest,

@@ -268,7 +268,7 @@ class MachineBooked(Fact):
 @fact("fuxi.machines_status", canonical=False, detail=True)
 class MachinesStatus(Fact):
     """At an inspection: the machines that are ``disabled`` for their marks or launches, and those that are ``drained``,
-    separated by spaces. The times are ``fuxi.disable.back_after``, and ``fuxi.drain`` with ``fuxi.grace``."""
+    separated by spaces. The times are ``fuxi.disable.reenable_after``, and ``fuxi.drain`` with ``fuxi.grace``."""
 
     disabled: str
     drained: str

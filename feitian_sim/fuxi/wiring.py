@@ -113,7 +113,7 @@ class FuxiCell:
             ]
         )
         drained = " ".join([drained_machine.name for drained_machine in known if drained_machine.drained])
-        self._sim.emit(MachinesStatus(disabled, drained, config.disable.back_after, config.drain + config.grace))
+        self._sim.emit(MachinesStatus(disabled, drained, config.disable.reenable_after, config.drain + config.grace))
 
     def _is_ill_by_launches(self, machine: MachineState) -> bool:
         disks = self._datacenter.machine(machine.name).disks

@@ -155,7 +155,7 @@ class Disk:
             rates[head] = max(read, write)
         if self.network.sharing is not None:
             for link in (self.read_links[-1], self.write_links[-1]):
-                self.network.links.piece_bytes[link] = self.network.sharing.disk_piece
+                self.network.links.piece_bytes[link] = self.network.sharing.disk_quantum
         return rates
 
     # Space

@@ -4,8 +4,8 @@
   each is followed by a sync, which writes the file system's commit record elsewhere.
 - **Queue depth.** Positioning gets shorter as the queue gets deeper (:meth:`DiskConfig.positioning_ns`). Requests of a
   class are still served in order of arrival, so the model has the throughput of a disk that reorders, but not its tail.
-- **Small requests**, up to ``sharing.disk_piece``, occupy the disk for positioning and transfer. Their data streams over
-  the network meanwhile, so latency is positioning + size / min(disk, network bandwidth).
+- **Small requests**, up to ``sharing.disk_quantum``, occupy the disk for positioning and transfer. Their data streams
+  over the network meanwhile, so latency is positioning + size / min(disk, network bandwidth).
 - **Bulk transfers** occupy the queue for positioning and their first piece, and are fluid flows over the disk's links.
   They pay positioning again after a small request has interrupted them (:mod:`.sharing`). Interleaved bulk transfers
   pay nothing more: read-ahead is assumed to hide it. On a solid-state disk they only start ``seek`` later.

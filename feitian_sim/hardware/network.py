@@ -84,7 +84,7 @@ class Network:
         #: The disk of each read link and write link.
         self.disks: dict[int, Disk] = {}
         #: The largest transfer that a disk serves as one request.
-        self.disk_piece_bytes = config.sharing.disk_piece if config.sharing else DISK_PIECE_BYTES
+        self.disk_piece_bytes = config.sharing.disk_quantum if config.sharing else DISK_PIECE_BYTES
         #: The owner of the disks' work for transfers, which belongs to no process of the disk's machine.
         self.disk_owner = sim.owner("hardware.disks")
         #: Whether accesses of disks and links are published for the invariants on physical bounds.

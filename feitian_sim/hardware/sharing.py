@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 TrafficClass = Literal["online", "normal", "background"]
 #: Utilisation at which a link counts as saturated; below 1 because rates are rounded.
 FULL = 0.999
-#: The default of ``disk_piece``, which also divides small requests from bulk transfers where nothing is shared.
+#: The default of ``disk_quantum``, which also divides small requests from bulk transfers where nothing is shared.
 DISK_PIECE_BYTES = 1280 << 10
 #: Idle time, in pieces, that transfers on an unsaturated link can make up for later; models their buffers.
 _SPARE_PIECES = 10
@@ -79,14 +79,14 @@ class SharingConfig(StrictModel):
         description="Weight of a transfer of the class background: repairs and moves (ratio); default 1. Source: Linux, "
         "BFQ: 10 for the lowest best-effort IO priority.",
     )
-    disk_piece: Size = Field(
+    disk_quantum: Size = Field(
         default="1280KiB",
         validate_default=True,
         gt=0,
         description="Bytes of a bulk transfer that a disk serves without interruption, in size units; a transfer up to "
         "this size is one request in the disk's queue; default 1280KiB. Source: Linux 4.3 to 6.17, max_sectors_kb.",
     )
-    card_piece: Size = Field(
+    nic_quantum: Size = Field(
         default="64KiB",
         validate_default=True,
         gt=0,

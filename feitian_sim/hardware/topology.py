@@ -72,7 +72,7 @@ class Topology:
             switch = f"{machine.rack_name}/switch"
             up, down = self._join(f"{machine.name}/nic", machine.name, switch, rate, NIC)
             if config.sharing is not None:
-                links.piece_bytes[up] = links.piece_bytes[down] = config.sharing.card_piece
+                links.piece_bytes[up] = links.piece_bytes[down] = config.sharing.nic_quantum
             self._nic_up.append(up)
             self._nic_down.append(down)
         network = config.network

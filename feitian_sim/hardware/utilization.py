@@ -34,7 +34,7 @@ RESOURCE_TYPES = (
     ResourceType("client_uplink", "client uplink", "cluster.clients.uplink"),
     ResourceType("cpu", "CPU", "cluster.machine.cores"),
     ResourceType("proxy", "RPC proxy", "kuafu.cpu_per_message"),
-    ResourceType("scheduler", "scheduler", "fuxi.decisions_at_once"),
+    ResourceType("scheduler", "scheduler", "fuxi.concurrent_decisions"),
     ResourceType("worker", "worker threads", "load.service.roles.threads"),
     ResourceType("application", "app threads", "ace.applications.threads"),
 )

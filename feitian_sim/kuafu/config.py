@@ -17,15 +17,15 @@ class RetryConfig(StrictModel):
         description="Times that a call is sent at most; default 4. Source: the example of gRPC's retry design (proposal "
         "A6), whose implementations allow 5.",
     )
-    first: Duration = Field(
+    backoff: Duration = Field(
         default=written("100ms"),
         gt=0,
         description="Bound of the first backoff, in time units; default 100ms. Source: gRPC proposal A6.",
     )
-    growth: float = Field(
+    backoff_multiplier: float = Field(
         default=2.0, ge=1, description="Backoff multiplier per attempt; default 2. Source: gRPC proposal A6."
     )
-    longest: Duration = Field(
+    backoff_max: Duration = Field(
         default=written("1s"),
         gt=0,
         description="Maximum backoff, in time units; default 1s. Source: gRPC proposal A6.",
@@ -33,7 +33,7 @@ class RetryConfig(StrictModel):
 
     def pause_ns(self, attempt: int, stream: Stream) -> int:
         """Random backoff after the ``attempt``-th attempt, counted from 1."""
-        bound_ns = min(self.first * self.growth ** (attempt - 1), self.longest)
+        bound_ns = min(self.backoff * self.backoff_multiplier ** (attempt - 1), self.backoff_max)
         return int(bound_ns * stream.uniform())
 
 
@@ -85,7 +85,7 @@ class KuafuConfig(StrictModel):
         description="Messages above this go as bulk flows beside the windows, in size units; default 256KiB. Source: "
         "two milliseconds of a 1 Gbit/s NIC, the longest that a small message should wait behind another.",
     )
-    largest: Size = Field(
+    max_message_size: Size = Field(
         default=written("64MiB"),
         gt=0,
         description="A message above this is rejected at its sender, in size units; default 64MiB. Source: a chunk of "
@@ -118,6 +118,6 @@ class KuafuConfig(StrictModel):
 
     @model_validator(mode="after")
     def _consistent(self) -> KuafuConfig:
-        if self.bulk_above > self.largest:
-            raise ValueError("bulk_above must not exceed largest: no message could be above it")
+        if self.bulk_above > self.max_message_size:
+            raise ValueError("bulk_above must not exceed max_message_size: no message could be above it")
         return self

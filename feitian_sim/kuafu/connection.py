@@ -113,7 +113,7 @@ class ConnectionEnd:
         account = self.request_credits.get(name)
         if account is None:
             config = self._kuafu.config
-            account = self.request_credits[name] = Credits(config.largest if bulk else config.window)
+            account = self.request_credits[name] = Credits(config.max_message_size if bulk else config.window)
         return account
 
     def ask(self, request: Request) -> None:

@@ -203,7 +203,7 @@ class Endpoint:
         once: Once | None = None,
     ) -> None:
         kuafu, proxy = self._kuafu, self.proxy
-        if not proxy.alive or size_bytes > kuafu.largest:
+        if not proxy.alive or size_bytes > kuafu.max_message_size:
             if number:
                 self.owner.call_later(0, self.ended, number, self._cannot_leave(address, size_bytes))
             return
@@ -237,7 +237,7 @@ class Endpoint:
     def _cannot_leave(self, address: str, size_bytes: int) -> CallError:
         if not self.proxy.alive:
             return CallError("reset", address, "the proxy of this machine is down")
-        largest = self._kuafu.config.largest
+        largest = self._kuafu.config.max_message_size
         return CallError("too-large", address, f"the message has {size_bytes} bytes, {largest} is the most")
 
     def send(self, address: str, message: object, deadline_ns: int) -> CallFuture:

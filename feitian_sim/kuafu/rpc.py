@@ -56,7 +56,7 @@ class Kuafu:
         self._datacenter = datacenter
         self.socket_ns = config.socket if config.proxies else 0
         self.bulk_above = config.bulk_above
-        self.largest = config.largest
+        self.max_message_size = config.max_message_size
         self.idle_ns = config.idle
         self.inline_ns = config.guard_inline
         self.inbox_bytes = config.inbox

@@ -472,7 +472,7 @@ class NuwaClient:
         if isinstance(operation.message, Write) and operation.message.sequence not in self._unanswered:
             return
         if answer.error == "no-leader" and not self.is_over:
-            pause_ns = min(self._config.retry << operation.tries, self._config.longest_retry)
+            pause_ns = min(self._config.retry << operation.tries, self._config.backoff_max)
             operation.tries += 1
             self._owner.call_later(pause_ns, self._send_again, operation)
             return

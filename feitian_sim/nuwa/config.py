@@ -78,7 +78,7 @@ class NuwaConfig(StrictModel):
         description="Backoff before a client retries a request that found no leader, in time units; default 100ms. "
         "Source: half of the time that an election takes.",
     )
-    longest_retry: Duration = Field(
+    backoff_max: Duration = Field(
         default=written("1s"),
         gt=0,
         description="Maximum of that backoff, which doubles each time, in time units; default 1s. Source: gRPC's retry "
@@ -95,7 +95,7 @@ class NuwaConfig(StrictModel):
         "in time units; default 10us. Source: as read_cpu.",
     )
     log: ReplogConfig = Field(default_factory=ReplogConfig, description="The servers' replicated log.")
-    orders: tuple[MemberOrder, ...] = Field(
+    commands: tuple[MemberOrder, ...] = Field(
         default=(), description="Changes of the servers during the run; default none."
     )
     replace_lost_every: Duration | None = Field(
@@ -108,9 +108,9 @@ class NuwaConfig(StrictModel):
     @property
     def changes_members(self) -> bool:
         """Whether an operator may change the servers."""
-        return bool(self.orders) or self.replace_lost_every is not None
+        return bool(self.commands) or self.replace_lost_every is not None
 
     def fewest(self, servers: int) -> int:
         """The minimum number of servers at any time under the configured changes, starting with ``servers``."""
-        orders = sorted(self.orders, key=lambda order: order.at)
+        orders = sorted(self.commands, key=lambda order: order.at)
         return min(accumulate((bool(order.joining) - bool(order.leaving) for order in orders), initial=servers))

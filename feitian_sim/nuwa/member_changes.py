@@ -41,13 +41,13 @@ class MemberChanges:
         self._changes: deque[tuple[str, str]] = deque()
         self._withdraw: Callable[[], None] | None = None
         # Machines that cannot be spares.
-        self._taken = {*(server.machine.name for server in cell.servers), *(order.joining for order in config.orders)}
+        self._taken = {*(server.machine.name for server in cell.servers), *(order.joining for order in config.commands)}
         # Machines whose servers have left, or are being replaced for their disks.
         self._given_up: set[str] = set()
 
     def start(self) -> None:
         """Schedule the scenario's commands."""
-        for order in self._config.orders:
+        for order in self._config.commands:
             self._endpoint.owner.call_later(order.at, self._order, order.leaving, order.joining)
         if self._config.replace_lost_every is not None:
             self._look()

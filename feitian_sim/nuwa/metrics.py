@@ -157,7 +157,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "nuwa.office_vacant_s",
+        "nuwa.service_leaderless_s",
         "s",
         "Each time that a service which elects its leader through Nuwa (the authority, Pangu's master, FuxiMaster) had "
         "no working one: from when the leader died, stepped down, was paused or was cut off from Nuwa until the next "

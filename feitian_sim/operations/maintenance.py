@@ -57,7 +57,7 @@ class Maintenance:
         self._sim.trace(VacatingBegan, daemon.role, daemon.machine.name)
         yield self._order(daemon, is_back=False)
         self._sim.trace(VacatingEnded, daemon.role, daemon.machine.name)
-        yield self._sim.timeout(self.config.lasts.sample(self._draws))
+        yield self._sim.timeout(self.config.duration.sample(self._draws))
         # The restart ends no fault: a process that is dead or paused stays so.
         while daemon.alive and daemon.paused:
             yield self._sim.timeout(_LOOK_NS)

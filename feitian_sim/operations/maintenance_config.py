@@ -18,7 +18,7 @@ class MaintenanceLoad(Load):
     #: A role that a subsystem declares as ``drainable``; ``scenario/load_kinds.py`` fills in the choices.
     role: str = Field(description="The role whose processes are drawn.")
     think: IntervalDistribution = Field(description="Pause before each process, in time units.")
-    lasts: DurationDistribution = Field(
+    duration: DurationDistribution = Field(
         default=written("0s"), description="Time from when a process is vacated to its restart; default 0s."
     )
     stop: Duration | None = Field(default=None, description="No maintenance starts after this time. Default: the end.")

@@ -40,7 +40,7 @@ class HeartbeatConfig(StrictModel):
 class RepairConfig(StrictModel):
     """Repair: how missing replicas are restored, and how much load that may cause."""
 
-    order: Literal["priority", "first-come"] = Field(
+    order: Literal["priority", "fifo"] = Field(
         default="priority",
         description="Which chunk first: fewest copies left, or longest waiting; default priority. Source: GFS, SOSP "
         "2003, sec. 4.3.",
@@ -174,7 +174,7 @@ class DrainConfig(StrictModel):
     linger: Duration = Field(
         default=written("60s"),
         description="A decommissioned machine is switched off this long after its last chunk has left, so that clients "
-        "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.remember_locations.",
+        "with cached locations get an error, not a timeout; default 60s. Source: pangu.client.location_cache_ttl.",
     )
 
 
@@ -219,7 +219,7 @@ class ClientConfig(StrictModel):
         description="A server that did not answer is excluded from writes and tried last in reads for this long; default "
         "60s. Source: a lease, within which the master finds it silent; HDFS-13571 for the mechanism.",
     )
-    remember_locations: Duration = Field(
+    location_cache_ttl: Duration = Field(
         default=written("60s"),
         description="How long a client caches the locations of a file's chunks; default 60s. Source: GFS, sec. "
         "2.3: until the information expires; for how long is not published, a lease's time is assumed.",
@@ -346,7 +346,7 @@ class MasterElectionConfig(StrictModel):
         description="An elected master that does not lead the log yet tries again after this; default 1s. Source: "
         "several elections of the log, each of some hundred milliseconds.",
     )
-    give_up: Duration = Field(
+    resign_after: Duration = Field(
         default=written("5s"),
         gt=0,
         description="An elected master that cannot lead the log resigns after this; default 5s. Source: "
@@ -381,7 +381,7 @@ class HotConfig(StrictModel):
         default=written("60s"),
         gt=0,
         description="A temporary copy that was not read for this long is dropped, in time units; default 60s. Source: "
-        "as pangu.client.remember_locations, so that a client with its location cached finds it.",
+        "as pangu.client.location_cache_ttl, so that a client with its location cached finds it.",
     )
     weight: float = Field(
         default=8.0,

@@ -430,7 +430,7 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     Metric(
-        "pangu.chunks_short_count",
+        "pangu.under_replicated_chunks_count",
         "",
         "Chunks that are missing one or more replicas on working disks of machines that are up, at the end of the run "
         "(pangu.survival). Under a code, all chunks of data in the stripes that are missing a piece.",
@@ -442,7 +442,7 @@ METRICS: tuple[Metric, ...] = (
     Metric(
         "pangu.replicas_missing_count",
         "",
-        "Replicas, or pieces of stripes, that the chunks of pangu.chunks_short_count are missing (the last "
+        "Replicas, or pieces of stripes, that the chunks of pangu.under_replicated_chunks_count are missing (the last "
         "pangu.redundancy: sum of missing times chunks).",
         replicas_missing,
         label="missing replicas",

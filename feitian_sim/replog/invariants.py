@@ -272,7 +272,7 @@ class MembersChangeByOne(KnowsMembers):
     name = "replog.single-member-changes"
     needs = ("members",)
     claim = "consecutive memberships differ by one member, so that their majorities overlap"
-    remedy = "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"
+    remedy = "add nuwa.commands, or let disks be lost (check.budget.disk_loss_probability)"
 
     @on("replog.members_changed")
     def _changed(self, now_ns: int, fact: protocols.MembersChanged) -> None:

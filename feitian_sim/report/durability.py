@@ -22,7 +22,7 @@ from feitian_sim.report.style import CYCLE, DASHED, MARK_GREY, MARKERS, PAGE_IN,
 DOCUMENT = "durability.json"
 Part = Mapping[str, Any]
 _NINES, _ANY, _USD = "durability.nines", "durability.any_loss_ratio", "durability.usd_per_tb_year"
-_TRAFFIC = "durability.repair_bytes"
+_TRAFFIC = "durability.repair_read_bytes"
 _PLAIN = Scale(1.0, "")
 
 

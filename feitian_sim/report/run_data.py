@@ -132,7 +132,7 @@ class Evidence:
     @cached_property
     def twin(self) -> Tables | None:
         """The fault-free baseline: the first run repeated without faults, if there is one."""
-        finished = self.finished("twin")
+        finished = self.finished("baseline")
         return finished[0] if finished else None
 
     def finished(self, axes: str) -> tuple[Tables, ...]:

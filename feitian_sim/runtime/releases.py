@@ -35,7 +35,7 @@ class ReleaseConfig(StrictModel):
         description="Additional memory that each process holds, in size units; default 0B. Source: set by the "
         "experiment.",
     )
-    answer_delay: Duration = Field(
+    response_delay: Duration = Field(
         default=written("0s"),
         description="Delay added to each answer, in time units; default 0s. Source: set by the experiment.",
     )
@@ -60,7 +60,7 @@ class ReleaseConfig(StrictModel):
         description="How long a process runs until it crashes, on average, in time units; default: it does not crash. "
         "Source: set by the experiment.",
     )
-    understands: tuple[Version, ...] | None = Field(
+    compatible_with: tuple[Version, ...] | None = Field(
         default=None,
         description="The older versions of its module whose messages it understands (no unit); default: all. Source: set "
         "by the experiment.",
@@ -81,11 +81,11 @@ class ReleaseConfig(StrictModel):
             self.version,
             start_ns=self.start,
             memory_bytes=self.memory,
-            answer_ns=self.answer_delay,
+            answer_ns=self.response_delay,
             fails=self.errors,
             damages=self.damaged,
             crashes_after_ns=self.crash_after or 0,
-            understands=self.understands,
+            understands=self.compatible_with,
             parameters=tuple(self.parameters.items()),
         )
 

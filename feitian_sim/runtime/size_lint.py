@@ -57,7 +57,7 @@ def message_limit(
     draft: LintContext, path: KeyPath, what: str, size: int | Distribution | None, header_bytes: int = 0
 ) -> SizeLimit:
     """The limit of data that is sent in one message."""
-    largest = draft.kuafu.largest
+    largest = draft.kuafu.max_message_size
     header = f" and a header of {header_bytes}B" if header_bytes else ""
-    reason = f"it{header} must fit into one message, and kuafu.largest is {rounded_size(largest)}"
+    reason = f"it{header} must fit into one message, and kuafu.max_message_size is {rounded_size(largest)}"
     return SizeLimit(path, what, size, largest - header_bytes, reason)

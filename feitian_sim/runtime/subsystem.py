@@ -161,7 +161,7 @@ class Subsystem:
     refusals_in: Reference = lambda answer: ()
     #: The kinds of load in its ``loads/``.
     loads: tuple[LoadKind, ...] = ()
-    #: Its :class:`~feitian_sim.workloads.wrong_requests.tenant.Tenant`, which lets the load ``wrong-requests`` name it.
+    #: Its :class:`~feitian_sim.workloads.wrong_requests.tenant.Tenant`, which lets the load ``invalid-requests`` name it.
     invalid_requests: Reference | None = None
     #: Roles that the load ``maintenance`` can name. The cell registers each in ``CellContext.vacating``.
     drainable: tuple[str, ...] = ()

@@ -88,7 +88,7 @@ def with_lasting_as_lost(scenario: Scenario) -> tuple[Scenario, list[str]]:
             faults[-1] = MachineLoss.model_construct(**{**given, "kind": "machine-loss", "name": key})
         elif isinstance(fault, RackPowerLoss):
             faults[-1] = faults[-1].model_copy(
-                update={"not_returning": 1.0, "duration": Constant(kind="constant", value=SECOND)}
+                update={"machine_loss_probability": 1.0, "duration": Constant(kind="constant", value=SECOND)}
             )
         counted = "lost" if isinstance(fault, MachineCrash | RackPowerLoss) else "unavailable, not as lost"
         changes.append(f"faults[{position}], {fault.kind}, never ends: the data behind it counts as {counted}")
@@ -123,7 +123,7 @@ def failure_sources(loaded: Loaded, horizon_ns: int, stream: Stream) -> FailureS
             traced.append(name)
             sources.append(_of_trace(loaded, fault, name, where, horizon_ns))
             continue
-        destroys = kind not in _STOPPING or bool(getattr(fault, "not_returning", 0))
+        destroys = kind not in _STOPPING or bool(getattr(fault, "machine_loss_probability", 0))
         found = _sources(fault, kind, name, where, horizon_ns, stream.child(name))
         if isinstance(found, str):
             (unfollowed if destroys else delaying).append(f"{name} ({found})")
@@ -207,19 +207,22 @@ def _sources(fault: Any, kind: str, name: str, where: Places, horizon_ns: int, s
         return [replace(source, replace_s=replace_s)]
     down_ns = np.full(QUANTILES, float(horizon_ns)) if fault.lasting is None else fault.lasting.quantiles(middles(TAILED))
     outage = replace(source, effect="outage", down_s=down_ns / SECOND)
-    if kind != "rack-pdu" and not getattr(fault, "not_returning", 0):
+    if kind != "rack-pdu" and not getattr(fault, "machine_loss_probability", 0):
         return [outage]
     if replace_s is not None:
         # The wait for a replacement starts when the power returns.
         replace_s = replace_s + down_ns / SECOND
-    if kind != "rack-pdu" and fault.not_returning == 1:
+    if kind != "rack-pdu" and fault.machine_loss_probability == 1:
         return [replace(source, replace_s=replace_s)]
     if is_burst and 1 < len(chosen) < count:
         return "it takes machines of several racks that are redrawn each time"
     machines = _of_machines(outage, member_of, where)
     if kind == "rack-pdu":
         return [replace(machines, taken=np.maximum(1, (machines.sizes * fault.share + 0.5).astype(np.int64)))]
-    return [replace(machines, effect="loss", taken=None, chance=fault.not_returning, replace_s=replace_s), outage]
+    return [
+        replace(machines, effect="loss", taken=None, chance=fault.machine_loss_probability, replace_s=replace_s),
+        outage,
+    ]
 
 
 def _unit(fault: Fault, names: Sequence[str]) -> Unit | None:

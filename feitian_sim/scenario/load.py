@@ -38,7 +38,7 @@ from feitian_sim.trust import Trust, trust_level
 #: Location of published traces, relative to a checkout.
 _SHARED_DATA = Path("..") / "shared" / "data"
 #: Keys that are often set on the command line. The names of results show them.
-_LABELS = ("seed", "runs", "twin")
+_LABELS = ("seed", "runs", "baseline")
 #: The largest input file that is copied into a results folder.
 _MAX_PORTABLE_BYTES = 16 << 20
 

@@ -55,9 +55,11 @@ class ExpectedFailure(StrictModel):
     variant: dict[str, Any] = Field(
         min_length=1,
         description="A value for some axes of the sweep; the other axes may have any value.",
-        examples=[{"dayu.care.canary_for": "10s"}],
+        examples=[{"dayu.strategy.canary_duration": "10s"}],
     )
-    metric: str = Field(description="The metric, as it is written under expect.", examples=["dayu.machines_hit_count"])
+    metric: str = Field(
+        description="The metric, as it is written under expect.", examples=["dayu.bad_version_machines_count"]
+    )
 
 
 class Scenario(StrictModel):
@@ -143,7 +145,7 @@ class Scenario(StrictModel):
         description="Axes: dotted key to a list of values; all combinations are run.",
         examples=[{"pangu.placement": ["rack-spread", "random"]}],
     )
-    twin: bool = Field(default=False, description="Whether figures also show a fault-free baseline run.")
+    baseline: bool = Field(default=False, description="Whether figures also show a fault-free baseline run.")
     validation: Annotated[ValidationConfig | None, Deferred()] = Field(
         default=None, description="Published numbers that the scenario reproduces."
     )

@@ -24,7 +24,7 @@ _NUWA_AGENT = "nuwa.agent"
 
 @dataclass(frozen=True, slots=True)
 class PlannedRollout:
-    """The rollout of one command. ``order``: its index in ``dayu.orders``, or :data:`DEPLOYMENT`.
+    """The rollout of one command. ``order``: its index in ``dayu.commands``, or :data:`DEPLOYMENT`.
 
     ``surely_ns``: its minimum duration, even if its first gate ends it.
     """
@@ -83,7 +83,7 @@ def planned(scenario: Scenario, config: DayuConfig) -> RolloutPlans:
         batches = deployment_plan(installed, platform)
         starts_ns = _starts_ns(batches, packages)
         plans.rollouts.append(PlannedRollout(DEPLOYMENT, 0, installed, batches, starts_ns=starts_ns))
-    for number, order in sorted(enumerate(config.orders), key=lambda item: item[1].at):
+    for number, order in sorted(enumerate(config.commands), key=lambda item: item[1].at):
         runs = last is not None and order.at < last.at_ns + last.least_ns
         try:
             if isinstance(order, SteerOrder):
@@ -118,8 +118,8 @@ def _planned(
     new = {module: version for module, version in order.versions.items() if installed.get(module) != version}
     if not new:
         raise PlanRefused(("versions",), "there is nothing to do: all modules have these versions by then")
-    batches = rollout_plan(new, installed, platform, tuple(packages.values()), config.care)
-    if config.care.on_alarm == "pause" and not config.ask:
+    batches = rollout_plan(new, installed, platform, tuple(packages.values()), config.strategy)
+    if config.strategy.on_alarm == "pause" and not config.manual_approval:
         surely_ns = sum(batch.soak_ns for batch in batches)
     else:
         # A process that does not start ends it before the first gate.
@@ -140,12 +140,12 @@ def _starts_ns(batches: Iterable[Batch], packages: Mapping[tuple[str, str], Pack
 
 def _check_way_back(rollout: PlannedRollout, packages: Mapping[tuple[str, str], PackageConfig]) -> None:
     for module, version in rollout.versions.items():
-        if not packages[module, version].way_back:
+        if not packages[module, version].can_roll_back:
             raise PlanRefused(("kind",), f"{module} {version} cannot be rolled back: pause or stop its rollout instead")
 
 
 def _still_runs(rollout: PlannedRollout) -> str:
     return (
-        f"the rollout of dayu.orders[{rollout.order}] still runs then: it starts at {format_duration(rollout.at_ns)} and "
-        f"takes {format_duration(rollout.least_ns)} at least"
+        f"the rollout of dayu.commands[{rollout.order}] still runs then: it starts at {format_duration(rollout.at_ns)} "
+        f"and takes {format_duration(rollout.least_ns)} at least"
     )

@@ -123,7 +123,7 @@ _FIGURES = {"plain": OF_LOSSES | OF_RUNS, "counting": OF_LOSSES, "biasing": OF_L
 class DurabilityEstimate(StrictModel):
     """A durability measure over the horizon of the scenario, and the method that computes it."""
 
-    figure: str = Field(
+    metric: str = Field(
         description=f"Of losses: {', '.join(OF_LOSSES)}. Of simulated runs: {', '.join(OF_RUNS)}. Of the layout: "
         f"{', '.join(OF_LAYOUT)}. A share is of all groups; pieces are counted by server.",
         examples=["mttdl"],
@@ -134,16 +134,16 @@ class DurabilityEstimate(StrictModel):
 
     @model_validator(mode="after")
     def _method_gives_figure(self) -> DurabilityEstimate:
-        if self.figure not in _FIGURES[self.method]:
+        if self.metric not in _FIGURES[self.method]:
             raise ValueError(
-                f"{self.method} gives no figure {self.figure!r}: it gives {', '.join(_FIGURES[self.method])}"
+                f"{self.method} gives no metric {self.metric!r}: it gives {', '.join(_FIGURES[self.method])}"
             )
         return self
 
     @property
     def unit(self) -> str:
         """The unit of the measure."""
-        return _FIGURES[self.method][self.figure]
+        return _FIGURES[self.method][self.metric]
 
 
 class NotExpressed(StrictModel):

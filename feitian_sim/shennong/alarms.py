@@ -96,7 +96,7 @@ class AlarmBook:
 def silencers(rules: Iterable[RuleOptions]) -> dict[str, list[str]]:
     """For each rule, the rules that inhibit it."""
     rules = tuple(rules)
-    return {rule.name: [other.name for other in rules if rule.name in other.silences] for rule in rules}
+    return {rule.name: [other.name for other in rules if rule.name in other.inhibits] for rule in rules}
 
 
 class _RuleAlarms:
@@ -140,7 +140,7 @@ class _RuleAlarms:
         begins, fires = holds & (self._since_ns == _NEVER), self._fired_ns != _NEVER
         self._since_ns[begins] = now_ns
         self._values[begins] = values[begins]
-        is_ready = holds & ~fires & is_told & (now_ns - self._since_ns >= self._rule.held)
+        is_ready = holds & ~fires & is_told & (now_ns - self._since_ns >= self._rule.for_)
         changed = []
         for row in np.flatnonzero(is_ready | (fires & ~holds)).tolist():
             if not holds[row]:
@@ -168,7 +168,7 @@ class _RuleAlarms:
         """For each alarm whether its condition holds, the value that says so, and whether there was a score."""
         is_scored = ~np.isnan(scores)
         limit = np.where(self._fired_ns[self._alarm_of] != _NEVER, self._clear, self._limit)
-        stays = self._inside & (now_ns - self._scored_ns < self._rule.forget)
+        stays = self._inside & (now_ns - self._scored_ns < self._rule.stale_after)
         self._inside = np.where(is_scored, self._sign * scores > limit, stays)
         self._scored_ns = np.where(is_scored, now_ns, self._scored_ns)
         if self._rule.group is None:
@@ -198,7 +198,7 @@ class _RuleAlarms:
 
     def _forgotten(self, now_ns: int) -> list[Alarm]:
         """Resolve the inherited alarms whose subjects did not appear in time."""
-        if not self._kept or now_ns - self._first_ns < self._rule.forget:
+        if not self._kept or now_ns - self._first_ns < self._rule.stale_after:
             return []
         kept, self._kept = self._kept, {}
         return [

@@ -60,7 +60,7 @@ class Analysis:
         self.tables = tables
         most = max(1, config.keep // config.period)
         #: The samples of each metric, the newest last.
-        self.history: dict[str, deque[Sample]] = {figure: deque(maxlen=most) for figure in config.figures}
+        self.history: dict[str, deque[Sample]] = {figure: deque(maxlen=most) for figure in config.metrics}
         self.subjects: dict[str, Subjects] = {}
         #: The alarms that fire, by rule and subject.
         self.alarms: dict[tuple[str, str], Alarm] = {}
@@ -113,7 +113,7 @@ class AnalysisServer(Subscriber[Analysis]):
         # Samples arrive in the first half of an interval, and are taken before its end.
         self._ahead_ns = parts.config.inspect // 4
         self._dependencies = dependencies
-        wanted = tuple(Wanted(figure) for figure in config.figures)
+        wanted = tuple(Wanted(figure) for figure in config.metrics)
         #: What it subscribes to.
         self.subscriptions = (Subscription(SERVICE, process.address, config.period, wanted, ("alarm.*",)),)
         self.serve(AskFigure, self._ask, ASK)

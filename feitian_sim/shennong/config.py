@@ -12,7 +12,7 @@ from feitian_sim.shennong.rules import RuleConfig
 class AnalysisConfig(StrictModel):
     """The analysis service: what it keeps, and when it names the part that is at fault."""
 
-    figures: tuple[str, ...] = Field(
+    metrics: tuple[str, ...] = Field(
         default=(
             "machine.cpu_busy_ratio",
             "machine.memory_used_ratio",
@@ -79,7 +79,7 @@ class ShennongConfig(StrictModel):
         description="CPU time to read one metric of a process or device, in time units; default 2us. Source: about "
         "20us for one file of /proc, which holds some ten of them.",
     )
-    judge_cpu: Duration = Field(
+    evaluate_cpu: Duration = Field(
         default=written("100ns"),
         description="CPU time of the monitor to evaluate one subject by one rule, in time units; default 100ns. "
         "Source: a look-up and a few comparisons.",

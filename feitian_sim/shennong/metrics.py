@@ -205,7 +205,7 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "shennong.named_ratio",
+        "shennong.root_cause_top1_ratio",
         "ratio",
         "Share of the faults whose machine or rack was named as the most probable cause (shennong.diagnosed with rank 1) "
         "while the fault lasted or up to 5 minutes later.",
@@ -236,7 +236,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "shennong.lag_s",
+        "shennong.delivery_delay_s",
         "s",
         "Mean time from a sample to its arrival at the subscriber, over all messages after the warm-up (shennong.cost).",
         _lag_s,

@@ -77,7 +77,7 @@ class AlarmFacts:
 
 def wanted_by(rule: Rule) -> tuple[Wanted, ...]:
     """The metrics that a rule needs from the agents."""
-    of = subject_of(rule.figure)
+    of = subject_of(rule.metric)
     return tuple(
         Wanted(metric, rule.where if subject_of(metric) == of else "*", rule.aggregate) for metric in rule.figures
     )
@@ -196,7 +196,7 @@ class MonitorServer(Subscriber[Watch]):
         seen = {rule.name: table.seen(wanted_by(rule), now_ns) for rule in watch.rules[table.subscription.name]}
         table.forget()
         changed = watch.book.evaluate(now_ns, seen)
-        cpu_ns = self._config.judge_cpu * sum(len(samples.subjects) for samples in seen.values())
+        cpu_ns = self._config.evaluate_cpu * sum(len(samples.subjects) for samples in seen.values())
         self.costs.cpu_ns += cpu_ns
         self.machine.cpu.submit(cpu_ns, self.process.owner, self._judged, watch, changed)
 

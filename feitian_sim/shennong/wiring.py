@@ -127,8 +127,8 @@ class ShennongCell:
         sim = self._context.sim
         for rule in self._rules:
             kind, period_ns = str(getattr(rule, "kind", "")), rule.period or self.config.period
-            means, limit = ",".join(rule.means), rule.limits()[0]
-            sim.emit(Watched(rule.name, rule.figure, means, kind, rule.group or "", limit, period_ns, rule.forget))
+            means, limit = ",".join(rule.detects), rule.limits()[0]
+            sim.emit(Watched(rule.name, rule.metric, means, kind, rule.group or "", limit, period_ns, rule.stale_after))
         for subscriber in self._subscribers:
             if subscriber.process.alive and subscriber.is_elected:
                 subscriber.begin_with_cell()

@@ -26,7 +26,7 @@ rds:
       backup: {every: 4s, archive_every: 1s}
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
       transactions: {lock_wait: 2s, idle: 1s}
-      replication: {silent_after: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
+      replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
     - name: before
       cores: 1
       memory: 64MiB

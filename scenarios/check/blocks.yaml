@@ -19,10 +19,10 @@ load:
     clients: 4
     files: 2
     file_size: 96KiB
-    turns: 40
+    max_opens: 40
     operations: 12
     think: 5ms
-    leave: 50%
-    away: {kind: uniform, low: 100ms, high: 800ms}
+    abandon_probability: 50%
+    abandon_duration: {kind: uniform, low: 100ms, high: 800ms}
     stop: 5s
-  - {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, turns: 3, start: 7s}
+  - {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, max_opens: 3, start: 7s}

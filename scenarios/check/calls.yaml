@@ -20,7 +20,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 20ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 130ms, election_spread: 80ms, lease: 130ms, retry: 60ms}
 
 load:
@@ -32,7 +32,7 @@ load:
     arrival: {kind: poisson, rate: 150/s}
     service: {kind: exponential, mean: 2ms}
     deadline: 500ms
-    repeatable: false
+    idempotent: false
     stop: 1500ms
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}
 

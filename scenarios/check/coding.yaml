@@ -22,7 +22,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 pangu:

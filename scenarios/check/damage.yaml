@@ -20,7 +20,7 @@ load:
   - {kind: read, name: reads, read_size: 256KiB, clients: 1, think: 40ms, stop: 4s}
   - {kind: read, name: tail, over: log, clients: 1, think: 300ms, stop: 4s}
   - {kind: log-history, name: journal, logs: 2, clients: 2, record_size: 4KiB, think: 300ms, keep: 600ms, stop: 4s}
-  - {kind: block-history, name: volumes, clients: 1, files: 2, file_size: 32KiB, turns: 6, operations: 8, think: 70ms, stop: 4s}
+  - {kind: block-history, name: volumes, clients: 1, files: 2, file_size: 32KiB, max_opens: 6, operations: 8, think: 70ms, stop: 4s}
 faults:
   - {kind: disk-bitrot, every: 250ms, until: 3500ms, target: {role: pangu.chunkserver, mode: one}}
   - {kind: disk-sector-error, every: 400ms, until: 3500ms, target: {role: pangu.chunkserver, mode: one}}

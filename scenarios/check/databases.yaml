@@ -17,12 +17,12 @@ rds:
       tables: [{name: notes, row: 2KiB}]
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}  # who was away must copy pages
       transactions: {lock_wait: 2s, idle: 1s}
-      replication: {silent_after: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
+      replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
   client: {call: 1s, deadline: 8s}
 load:
   - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}
-  - {kind: wrong-requests, name: wrong, service: rds, start: 8s, requests: 6, think: 1500ms}
-  - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, lasts: 1s}
+  - {kind: invalid-requests, name: wrong, service: rds, start: 8s, requests: 6, think: 1500ms}
+  - {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, duration: 1s}
   - {kind: rds-bank, name: after, database: bank, clients: 1, operations: 6, think: 50ms, start: 26s}
 
 # The primary is slow to hear that its log is durable, and dies: its log then has records that the standby never got.

@@ -6,5 +6,5 @@ description: >-
   For `feitian check`: the cell of `check/fuxi.yaml`, in which a machine is taken out of use as soon as one application has put it on
   its blacklist, and that as soon as one instance of a task has failed there.
 fuxi:
-  disable: {marks: 1, share: 0.25, back_after: 1s}
-  jobs: {blacklist: {task_after: 1, most: 25%}}
+  disable: {blacklist_votes: 1, share: 0.25, reenable_after: 1s}
+  jobs: {blacklist: {task_after: 1, max_share: 25%}}

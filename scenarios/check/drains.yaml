@@ -22,7 +22,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: &log {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
 zhongkui: {session: 1200ms, lifetime: 24s, renew_before: 19s, overlap: 24s, skew: 1s}
 pangu:
@@ -48,26 +48,26 @@ fuxi:
   grace: 500ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {cores: 0.5, start: 100ms, attempts: 30}
-  tubo: {process_start: 100ms, patience: 3s, launch_timeout: 500ms}
-  disable: {back_after: 1s}
-  jobs: {attempts: 40, adopt_within: 600ms, batch: 6s}  # a batch ends within check.converge
+  tubo: {process_start: 100ms, allocation_timeout: 3s, launch_timeout: 500ms}
+  disable: {reenable_after: 1s}
+  jobs: {attempts: 40, adopt_timeout: 600ms, batch: 6s}  # a batch ends within check.converge
   schedule: {adjust_every: 1s}
-  services: {lease: 2s, renew_every: 500ms, session: 1200ms, gather: 1s, look_every: 1s, settle: 1s}
+  services: {lease: 2s, renew_every: 500ms, session: 1200ms, startup_timeout: 1s, check_every: 1s, settle: 1s}
 shennong:
   session: 1200ms
   inspect: 2s
   period: 2s
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 5s, means: [machine-crash]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 5s, detects: [machine-crash]}
 dayu:
   log: *log
-  patience: 1500ms
+  node_timeout: 1500ms
   retry: 200ms
   releases:
     - {module: nuwa, version: '1.0', size: 1MiB}
     - {module: shennong, version: '1.1', size: 1MiB, start: 20ms, needs: {nuwa: '1.0'}}
-  care: {canary_for: 100ms, soak: 30ms, batch: 40%}
-  orders: [{kind: upgrade, at: 1s, versions: {shennong: '1.1'}}]
+  strategy: {canary_duration: 100ms, soak: 30ms, batch: 40%}
+  commands: [{kind: upgrade, at: 1s, versions: {shennong: '1.1'}}]
 
 operations:
   - {kind: machine-drain, at: 1s, target: {machine: r4/m1}}

@@ -24,7 +24,7 @@ rds:
       dataset: {kind: bank}
       storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
       transactions: {lock_wait: 2s, idle: 1s}
-      replication: {silent_after: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
+      replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
   client: {call: 1s, deadline: 8s}
 odps:
   session: 800ms
@@ -43,7 +43,7 @@ shennong:
   inspect: 1s
   period: 1s
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 2500ms, means: [machine-crash]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 2500ms, detects: [machine-crash]}
 ace:
   applications:
     - name: app
@@ -52,7 +52,7 @@ ace:
       instances: 2
       pages:
         read: {steps: [{kind: get-object, bucket: pictures, objects: 5}, {kind: compute, time: 10ms}]}
-        buy: {steps: [{kind: compute, time: 10ms}], sends: true}
+        buy: {steps: [{kind: compute, time: 10ms}], side_effects: true}
       versions:
         - {version: '1.0', start: 100ms}
         - {version: '1.1', start: 100ms}
@@ -66,7 +66,7 @@ ace:
         health: {every: 300ms, timeout: 200ms, fall: 2}
 
 load:
-  - {kind: web, name: users, application: app, start: 5s, stop: 20s, arrival: {kind: poisson, rate: 5/s}, visit: 3, think: 100ms, patience: 8s, processes: 2}
+  - {kind: web, name: users, application: app, start: 5s, stop: 20s, arrival: {kind: poisson, rate: 5/s}, visit: 3, think: 100ms, timeout: 8s, processes: 2}
   - {kind: rds-bank, name: bank, database: bank, clients: 2, operations: 25, think: 200ms, transfer: 3}
   - {kind: table-history, name: rows, clients: 2, operations: 25, files: 3, groups: 2, think: 200ms, start: 3s, ratios: {get: 3, put: 1, swap: 2, delete: 1}}
   - {kind: object-history, name: objects, clients: 1, operations: 15, files: 2, think: 300ms, start: 4s, ratios: {get: 3, put: 2, delete: 1}}
@@ -82,7 +82,7 @@ load:
       items: SELECT item, sum(quantity) AS items FROM sales GROUP BY item
   - {kind: nuwa-history, name: files, clients: 2, operations: 20, files: 2, think: 400ms}
   # When all must work again.
-  - {kind: web, name: late-users, application: app, start: 32s, stop: 34s, arrival: {kind: poisson, rate: 3/s}, visit: 2, think: 100ms, patience: 4s, processes: 1}
+  - {kind: web, name: late-users, application: app, start: 32s, stop: 34s, arrival: {kind: poisson, rate: 3/s}, visit: 2, think: 100ms, timeout: 4s, processes: 1}
   - {kind: rds-bank, name: late-bank, database: bank, clients: 1, operations: 3, think: 50ms, start: 32s}
   - {kind: table-history, name: late-rows, clients: 1, operations: 4, files: 2, groups: 1, think: 50ms, start: 32s}
   - {kind: object-history, name: late-objects, clients: 1, operations: 3, files: 1, think: 50ms, start: 32s, ratios: {upload: 0}}

@@ -31,5 +31,5 @@ load:
     ratios: &all
       {create: 1, write: 5, rename: 2, delete: 3, undelete: 2, snapshot: 3, truncate: 3, size: 2, read: 2, list: 2, exists: 0,
        open: 2, close: 2, make_directory: 1, remove_directory: 2}
-  - {kind: wrong-requests, name: wrong, service: pangu, requests: 10, think: 150ms}
+  - {kind: invalid-requests, name: wrong, service: pangu, requests: 10, think: 150ms}
   - {kind: file-history, name: after, clients: 1, operations: 8, files: 2, think: 50ms, start: 7s, ratios: *all}

@@ -13,7 +13,7 @@ cluster:
 load:
   - kind: fuxi-jobs
     name: jobs
-    order: in-turn
+    order: round-robin
     arrival: {kind: constant, rate: 4/s}
     limit: 8
     jobs:

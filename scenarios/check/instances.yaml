@@ -42,8 +42,8 @@ load:
     per_host: 1
     changes: {reboot: 1, stop: 1, migrate: 4, snapshot: 1, resize: 1, disk: 3, copy_disk: 3}
     change_every: {kind: uniform, low: 100ms, high: 1s}
-  - {kind: wrong-requests, name: wrong, service: ecs, think: 300ms}
-  - {kind: maintenance, role: ecs.host, start: 3s, stop: 12s, think: 2s, lasts: 500ms}
+  - {kind: invalid-requests, name: wrong, service: ecs, think: 300ms}
+  - {kind: maintenance, role: ecs.host, start: 3s, stop: 12s, think: 2s, duration: 500ms}
   # Nobody changes or deletes these, so only ECS can start them again.
   - {kind: ecs-instances, name: steady, program: history, image: tiny, flavours: {small: 1}, clients: 2, lifetime: 1m}
 

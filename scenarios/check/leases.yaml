@@ -29,7 +29,7 @@ load:
   - {kind: nuwa, name: stream, ratios: {fresh: 1}, arrival: {kind: poisson, rate: 300/s}, sessions: 3, session: 6s, files: 1, stop: 2s}
   - {kind: nuwa-history, name: after, clients: 1, operations: 5, files: 1, think: 50ms, start: 5600ms, ratios: {watch: 8, create: 4}}
 check:
-  profile: duels
+  profile: leader-conflicts
   faults_until: 1500ms
   converge: 4s
   sometimes: {stream: 0.3}

@@ -8,7 +8,7 @@ description: >-
 duration: 2800ms
 sample_every: 2800ms
 cluster: {racks: 3, clients: {machines: 4}}
-kuafu: {retransmit: 20ms, largest: 1MiB}
+kuafu: {retransmit: 20ms, max_message_size: 1MiB}
 nuwa:
   servers: 3
   session: 800ms
@@ -28,7 +28,7 @@ load:
     stop: 1200ms
     pause_every: {kind: exponential, mean: 300ms}
     pause_for: 400ms
-  - {kind: wrong-requests, name: wrong, service: nuwa, requests: 8, think: 100ms}
+  - {kind: invalid-requests, name: wrong, service: nuwa, requests: 8, think: 100ms}
   - {kind: nuwa-history, name: watchers, clients: 2, operations: 5, files: 1, think: 100ms, ratios: {watch: 8, create: 4}}
   - {kind: nuwa-history, name: after, clients: 2, operations: 2, files: 1, think: 20ms, start: 2600ms}
 check:

@@ -8,13 +8,13 @@ description: >-
   operator also replaces every server that has lost its disk.
 cluster: {racks: 7}
 nuwa:
-  orders:
+  commands:
     - {kind: replace, at: 100ms, machine: r0/m0, by: r3/m0}
   replace_lost_every: 150ms
 check:
-  budget: {servers_down: 1, lost_instead: 0.4}
+  budget: {servers_down: 1, disk_loss_probability: 0.4}
   knobs:
-    nuwa.orders:
+    nuwa.commands:
       - - {kind: replace, at: 100ms, machine: r0/m0, by: r3/m0}
       - - {kind: add, at: 100ms, machine: r3/m0}
         - {kind: add, at: 250ms, machine: r4/m0}

@@ -21,7 +21,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 shennong:
@@ -30,12 +30,12 @@ shennong:
   period: 500ms
   analysis: {period: 1s, settle: 1s}
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 750ms, held: 1s, silences: [process-down, slow-answers], means: [machine-crash]}
-    - {name: rack-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1500ms, group: rack, share: 75%, silences: [machine-silent], means: [rack-power-loss]}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5, forget: 2s, means: [process-kill]}
-    - {name: slow-answers, kind: peers, figure: process.answer_s, above: 5, held: 1s, forget: 2s, means: [process-slow, machine-slow]}
-    - {name: clock-off, kind: threshold, figure: machine.clock_offset_s, above: 100ms, clear: 50ms, forget: 2s, means: [clock-skew]}
-    - {name: messages-lost, kind: threshold, figure: machine.resent_ratio, above: 5%, forget: 2s, means: [network-loss]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 750ms, for: 1s, inhibits: [process-down, slow-answers], detects: [machine-crash]}
+    - {name: rack-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1500ms, group: rack, share: 75%, inhibits: [machine-silent], detects: [rack-power-loss]}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5, stale_after: 2s, detects: [process-kill]}
+    - {name: slow-answers, kind: peers, metric: process.answer_s, above: 5, for: 1s, stale_after: 2s, detects: [process-slow, machine-slow]}
+    - {name: clock-off, kind: threshold, metric: machine.clock_offset_s, above: 100ms, clear: 50ms, stale_after: 2s, detects: [clock-skew]}
+    - {name: messages-lost, kind: threshold, metric: machine.resent_ratio, above: 5%, stale_after: 2s, detects: [network-loss]}
 
 load:
   - {kind: nuwa-history, name: ops, clients: 3, operations: 60, files: 3, think: 600ms}

@@ -13,7 +13,7 @@ load:
     name: echo
     servers: {machines: [r0/m0, r1/m0, r2/m0]}
     callers: {machines: [r0/m1, r1/m1, r2/m1], per_machine: 1}
-    discovery: {service: echo, balance: round-robin, move_every: 1100ms, leave_after: 250ms}
+    discovery: {service: echo, balance: round-robin, move_every: 1100ms, grace_period: 250ms}
     arrival: {kind: poisson, rate: 120/s}
     service: {kind: exponential, mean: 1ms}
     deadline: 500ms

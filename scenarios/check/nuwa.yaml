@@ -22,7 +22,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 70ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms, retry: 60ms}
 
 zhongkui: {servers: 1}
@@ -37,9 +37,9 @@ check:
   profile: swarm
   faults_until: 320ms
   converge: 3100ms
-  end_early: {quiet: 450ms, whole: 0.05}
+  end_early: {quiet: 450ms, full_run_share: 0.05}
   sometimes: {locks: 0.3, after: 0.2}
-  budget: {servers_down: 2, disks_lost: 0, lost_instead: 0.2}
+  budget: {servers_down: 2, disks_lost: 0, disk_loss_probability: 0.2}
   knobs:
     nuwa.log.snapshot_every: [4, 12, 10000]
     nuwa.log.window: [1, 4, 16]

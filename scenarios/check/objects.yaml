@@ -15,7 +15,7 @@ fuxi:
 oss:
   servers: 2
   session: 1s
-  remember_buckets: 500ms
+  bucket_cache_ttl: 500ms
   shared_file: 400KiB
   small: 64KiB
   space: {count_every: 500ms, collect_every: 1s, collect_after: 12s}
@@ -34,6 +34,6 @@ load:
     ratios: {get: 3, part: 1, head: 1, put: 3, insert: 1, upload: 0.5, contested: 1, abort: 0.5, copy: 1, delete: 1, list: 1}
     delete_all: true
   - {kind: object-history, name: versions, clients: 2, operations: 20, files: 1, think: 100ms, start: 3s, versioning: true, delete_all: true}
-  - {kind: wrong-requests, name: wrong, service: oss, start: 1s, requests: 12}
+  - {kind: invalid-requests, name: wrong, service: oss, start: 1s, requests: 12}
   - {kind: object-history, name: after, clients: 1, operations: 6, files: 2, think: 50ms, start: 26500ms, delete_all: true}
 check: {faults_until: 12s, converge: 14s}

@@ -22,7 +22,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 pangu:
@@ -47,7 +47,7 @@ pangu:
 
 dayu:
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
-  patience: 1500ms
+  node_timeout: 1500ms
   retry: 200ms
   releases:
     # What machines that join get is small, too.
@@ -58,8 +58,8 @@ dayu:
     - {module: pangu, version: '1.1', size: 8MiB, start: 0s, needs: {nuwa: '1.1'}, convert: 220ms}  # runs before it serves
     - {module: pangu, version: '1.2', size: 8MiB, start: 1m, needs: {nuwa: '1.1'}, healthy_within: 500ms}
     - {module: dayu, version: '1.1', size: 8MiB, start: 20ms}
-  care: {canary_for: 400ms, soak: 30ms, batch: 40%}
-  orders:
+  strategy: {canary_duration: 400ms, soak: 30ms, batch: 40%}
+  commands:
     - {kind: upgrade, at: 500ms, versions: {pangu: '1.1', nuwa: '1.1'}}
     - {kind: upgrade, at: 8s, versions: {pangu: '1.2'}}
 
@@ -82,7 +82,7 @@ check:
   converge: 15s
   budget: {servers_down: 1, disks_lost: 0, replicas: 3}
   knobs:
-    dayu.orders:
+    dayu.commands:
       - - {kind: upgrade, at: 500ms, versions: {pangu: '1.1', nuwa: '1.1'}}
         - {kind: upgrade, at: 8s, versions: {pangu: '1.2'}}
       - - {kind: upgrade, at: 500ms, versions: {pangu: '1.2', nuwa: '1.1'}}

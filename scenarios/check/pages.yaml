@@ -18,11 +18,11 @@ ace:
       threads: 4
       pages:
         read: {steps: [{kind: compute, time: {kind: exponential, mean: 15ms}}]}
-        buy: {steps: [{kind: compute, time: {kind: exponential, mean: 30ms}}], sends: true}
+        buy: {steps: [{kind: compute, time: {kind: exponential, mean: 30ms}}], side_effects: true}
       scale: {min: 2, max: 4, cpu: 15%, cool_down_out: 1s, cool_down_in: 2s, metric_window: 0s}
       versions:
         - {version: '1.0', start: 100ms}
-        - {version: '1.1', start: 300ms, slower: 1.5}
+        - {version: '1.1', start: 300ms, slowdown: 1.5}
       releases:
         - {at: 8s, version: '1.1'}
         - {at: 13s, version: '1.0'}
@@ -41,9 +41,9 @@ ace:
       versions: [{version: '1.0', start: 100ms, errors: 100%}, {version: '1.1', start: 100ms}]
       routing: {timeout: 600ms, queue_timeout: 1s, reload: 300ms, health: {every: 1s, timeout: 200ms, fall: 2}}
 load:
-  - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, patience: 4s, processes: 3}
-  - {kind: wrong-requests, name: wrong, service: ace, think: 2s}
+  - {kind: web, name: users, application: app, start: 3s, stop: 18s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
+  - {kind: invalid-requests, name: wrong, service: ace, think: 2s}
   - {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
-  - {kind: web, name: after, application: app, start: 25s, stop: 29s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, patience: 4s, processes: 3}
+  - {kind: web, name: after, application: app, start: 25s, stop: 29s, arrival: {kind: poisson, rate: 20/s}, visit: 3, think: 100ms, timeout: 4s, processes: 3}
 
 check: {faults_until: 16s, converge: 8s}

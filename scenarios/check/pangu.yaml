@@ -22,7 +22,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 
 pangu:
@@ -55,4 +55,4 @@ check:
   profile: swarm
   faults_until: 4s
   converge: 6s
-  budget: {servers_down: 1, disks_lost: 0, lost_instead: 0.25, replicas: 3}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.25, replicas: 3}

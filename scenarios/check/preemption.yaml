@@ -11,7 +11,7 @@ cluster: {machines_per_rack: 1}
 load:
   - kind: fuxi-jobs
     name: jobs
-    order: in-turn
+    order: round-robin
     arrival: {kind: constant, rate: 8/s}
     limit: 8
     jobs:

@@ -21,7 +21,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 
 fuxi:
@@ -34,17 +34,17 @@ fuxi:
   resources: {reserved_memory: 0B}
   application_master: {cores: 0.5, memory: 1GB, start: 60ms, attempts: 30}
   heartbeat: {every: 150ms, timeout: 700ms, scan: 100ms}
-  tubo: {process_start: 40ms, kill: 30ms, watch_every: 200ms, patience: 1500ms, launch_timeout: 200ms}
+  tubo: {process_start: 40ms, kill: 30ms, watch_every: 200ms, allocation_timeout: 1500ms, launch_timeout: 200ms}
   schedule:
     adjust_every: 300ms
     groups: [{name: blue, minimum: 50%}, {name: green, minimum: 50%, maximum: 80%}]
-  disable: {marks: 2, share: 0.25, back_after: 1s}
+  disable: {blacklist_votes: 2, share: 0.25, reenable_after: 1s}
   jobs:
     snapshot_every: 50ms
     batch: 2s  # as all times here, shorter than check.converge: a first worker may get half of a task
     attempts: 40
-    adopt_within: 600ms
-    blacklist: {task_after: 2, most: 25%}
+    adopt_timeout: 600ms
+    blacklist: {task_after: 2, max_share: 25%}
 
 load:
   - kind: fuxi-jobs
@@ -61,7 +61,7 @@ load:
   - kind: fuxi-jobs
     name: then
     start: 700ms
-    order: in-turn
+    order: round-robin
     arrival: {kind: constant, rate: 4/s}
     limit: 4
     jobs:

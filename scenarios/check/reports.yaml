@@ -19,7 +19,7 @@ pangu:
 load:
   - {kind: append, name: log, record_size: 16KiB, clients: 2, think: 20ms, stop: 2500ms}
   - {kind: write, name: files, file_size: 96KiB, clients: 1, think: 50ms, stop: 2500ms}
-  - {kind: block-history, name: volumes, clients: 2, files: 2, file_size: 32KiB, turns: 12, operations: 3, think: 10ms, stop: 2500ms}
+  - {kind: block-history, name: volumes, clients: 2, files: 2, file_size: 32KiB, max_opens: 12, operations: 3, think: 10ms, stop: 2500ms}
 faults:
   - {kind: process-kill, every: 150ms, start: 300ms, until: 2s, restart_after: 1ms, target: {role: pangu.chunkserver, mode: one}}
   - {kind: network-delay, at: 700ms, duration: 1500ms, delay: 60ms, share: 0.1, target: {leader: pangu.master}}

@@ -7,7 +7,7 @@ description: >-
   their disks slowly. So an instance has the rows of some machines long before it has those of the others.
 cluster:
   # The default would take half a minute on a slow disk, and the sync of a master would wait for it.
-  sharing: {disk_piece: 4kB}
+  sharing: {disk_quantum: 4kB}
   machines:
     - name: slow
       per_rack: 1

@@ -28,7 +28,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -56,13 +56,13 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
+  tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
     renew_every: 400ms
     session: 1200ms
-    gather: 3s
-    look_every: 500ms
+    startup_timeout: 3s
+    check_every: 500ms
     settle: 1s
     client: {call: 40ms, backoff: 20ms}  # most of what waits for a fault is asked for again
 ots:
@@ -82,7 +82,7 @@ load:
     think: 60ms
     start: 3s
     ratios: {get: 4, put: 1, update: 2, insert: 3, swap: 4, delete: 3, pair: 1, scan: 1, batch: 2}
-  - {kind: wrong-requests, name: wrong, service: ots, start: 3s, think: 1s}
+  - {kind: invalid-requests, name: wrong, service: ots, start: 3s, think: 1s}
   - {kind: table-history, name: after, clients: 1, operations: 6, files: 2, groups: 1, think: 50ms, start: 24500ms}
 
 check:

@@ -5,7 +5,7 @@ description: >-
   Chunk servers in version 1.1 start well, and then answer one call in five with an error. Nothing crashes: only Shennong's
   rule for failed answers shows it. The gate behind the canary finds the alarm, and the version from before comes back.
   Later the corrected version 1.2 goes to all servers. `feitian compare scenarios/dayu/bad-version.yaml` has what caution
-  costs in time (dayu.rollout_s.max, that of the good version) and saves in machines (dayu.machines_hit_count).
+  costs in time (dayu.rollout_s.max, that of the good version) and saves in machines (dayu.bad_version_machines_count).
 seed: 42
 duration: 11m
 warmup: 30s
@@ -22,14 +22,14 @@ pangu:
 
 shennong:
   rules:
-    - {name: failed-answers, kind: threshold, figure: process.failed_answers_ratio, where: pangu.chunkserver, period: 30s, above: 5%, means: [bad-release]}
+    - {name: failed-answers, kind: threshold, metric: process.failed_answers_ratio, where: pangu.chunkserver, period: 30s, above: 5%, detects: [bad-release]}
 
 dayu:
   releases:
     - {module: pangu, version: '1.1', role: pangu.chunkserver, errors: 20%}
     - {module: pangu, version: '1.2'}
-  care: {canary: 1, canary_for: 1m, batch: 10%, soak: 10s}
-  orders:
+  strategy: {canary: 1, canary_duration: 1m, batch: 10%, soak: 10s}
+  commands:
     - {kind: upgrade, at: 1m, versions: {pangu: '1.1'}}
     - {kind: upgrade, at: 5m, versions: {pangu: '1.2'}}
 
@@ -38,17 +38,17 @@ load:
 
 expect:
   # The three masters, whose program is sound, and one chunk server.
-  - dayu.machines_hit_count <= 4
+  - dayu.bad_version_machines_count <= 4
   - pangu.operations_failed_count == 0
 
-show: [dayu.machines_hit_count, dayu.rollout_s.max]
+show: [dayu.bad_version_machines_count, dayu.rollout_s.max]
 
 sweep:
-  dayu.care.canary_for: [10s, 1m]
-  dayu.care.batch: [10%, 50%]
+  dayu.strategy.canary_duration: [10s, 1m]
+  dayu.strategy.batch: [10%, 50%]
 
 expected_failures:
   # The alarm rule needs 30 s of samples, so the gate behind this canary opens before the alarm fires.
-  - {variant: {dayu.care.canary_for: 10s}, metric: dayu.machines_hit_count}
+  - {variant: {dayu.strategy.canary_duration: 10s}, metric: dayu.bad_version_machines_count}
 expected_warnings:
   - the first gate of pangu 1.1 opens after 10s

@@ -24,9 +24,9 @@ dayu:
   releases:
     - {module: pangu, version: '1.1'}
     - {module: nuwa, version: '1.1'}
-  care: {canary_for: 30s, soak: 5s}
-  patience: 30s
-  orders:
+  strategy: {canary_duration: 30s, soak: 5s}
+  node_timeout: 30s
+  commands:
     - {kind: upgrade, at: 1m, versions: {pangu: '1.1', nuwa: '1.1'}}
 
 load:
@@ -40,6 +40,6 @@ faults:
 
 expect:
   - dayu.rollout_s.max < 10m
-  - dayu.away_s.count == 8      # all that were away have returned, and have the new version
-  - dayu.away_s.open == 0
+  - dayu.node_offline_s.count == 8      # all that were away have returned, and have the new version
+  - dayu.node_offline_s.open == 0
   - pangu.operations_failed_count == 0

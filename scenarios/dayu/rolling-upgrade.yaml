@@ -27,7 +27,7 @@ ots:
     - {name: usertable, records: 100000, partitions: 10}
 shennong:
   rules:
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5, held: 1m}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5, for: 1m}
 
 dayu:
   releases:
@@ -38,8 +38,8 @@ dayu:
     - {<<: *next, module: pangu}
     - {<<: *next, module: fuxi}
     - {<<: *next, module: shennong}
-  care: {canary_for: 20s, soak: 2s}
-  orders:
+  strategy: {canary_duration: 20s, soak: 2s}
+  commands:
     - {kind: upgrade, at: 1m, versions: {dayu: '1.1', kuafu: '1.1', nuwa: '1.1', zhongkui: '1.1', pangu: '1.1', fuxi: '1.1', shennong: '1.1'}}
 
 load:

@@ -15,13 +15,13 @@ cluster:
 dayu:
   servers: 1
   unpack: {ratio: 0}
-  care: {allow_outage: true}
+  strategy: {allow_outage: true}
   releases:
     - {module: kuafu, version: '1.1', size: 400MB}
-  orders:
+  commands:
     - {kind: upgrade, at: 1s, versions: {kuafu: '1.1'}}
     - {kind: stop, at: 2s}
 
 expect:
-  - dayu.spread_over_best_ratio >= 1
-  - dayu.spread_over_best_ratio < 1.2
+  - dayu.spread_over_optimal_ratio >= 1
+  - dayu.spread_over_optimal_ratio < 1.2

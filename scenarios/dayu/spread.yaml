@@ -4,7 +4,7 @@ question: How long does a package take from one machine to all others, if they h
 description: >-
   One machine has a package of 400 MB, and all others want it at the same instant. With `peers`, each machine hands on the
   pieces that it has; without, the source sends everything itself. `feitian sweep scenarios/dayu/spread.yaml` draws both
-  against the number of machines. No algorithm can be faster than dayu.spread_over_best_ratio = 1.
+  against the number of machines. No algorithm can be faster than dayu.spread_over_optimal_ratio = 1.
 seed: 42
 duration: 1h
 sample_every: 1m
@@ -17,10 +17,10 @@ cluster:
 dayu:
   servers: 1
   unpack: {ratio: 0}
-  care: {allow_outage: true}
+  strategy: {allow_outage: true}
   releases:
     - {module: kuafu, version: '1.1', size: 400MB}
-  orders:
+  commands:
     - {kind: upgrade, at: 1s, versions: {kuafu: '1.1'}}
     # Only the package is of interest. It still comes to all machines, but no process is restarted.
     - {kind: stop, at: 2s}
@@ -28,7 +28,7 @@ dayu:
 expect:
   - dayu.package_fetch_s.max < 1h
   # Nothing can be faster.
-  - dayu.spread_over_best_ratio >= 1
+  - dayu.spread_over_optimal_ratio >= 1
 
 sweep:
   cluster.machines_per_rack: [10, 30, 100, 300, 1000]

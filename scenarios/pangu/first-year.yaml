@@ -29,7 +29,7 @@ faults:
     rate: 0.5/year
     together: true
     duration: {kind: uniform, low: 1d, high: 2d}
-    not_returning: 1%
+    machine_loss_probability: 1%
     target: {rack: "r*", mode: percent, value: 80%}
   # About one failure of a power distribution unit: 500 to 1,000 machines for 6 hours.
   - name: pdu
@@ -37,7 +37,7 @@ faults:
     rate: 1/year
     together: true
     duration: 6h
-    not_returning: 1%
+    machine_loss_probability: 1%
     target: &many {rack: "r*", mode: percent, value: 42%}
   # About one move of racks: as many machines, as long, with a warning that is not used here.
   - {name: rack-move, kind: rack-power-loss, rate: 1/year, together: true, duration: 6h, target: *many}

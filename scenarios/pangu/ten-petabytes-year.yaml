@@ -43,7 +43,7 @@ faults:
   - kind: rack-power-loss
     rate: 9.8%/year
     duration: {kind: uniform, low: 5m, high: 1h}
-    not_returning: 1%
+    machine_loss_probability: 1%
     target: {rack: "r*", mode: all}
 
 operations:

@@ -62,14 +62,14 @@ shennong:
   inspect: 30s
   period: 1m
   rules:
-    - {name: rack-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 90s, group: rack, share: 80%, silences: [machine-silent], means: [rack-power-loss, switch-loss]}
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 90s, means: [machine-crash]}
+    - {name: rack-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 90s, group: rack, share: 80%, inhibits: [machine-silent], detects: [rack-power-loss, switch-loss]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 90s, detects: [machine-crash]}
 dayu:
   releases:
     - {module: pangu, version: '1.1', start: 2s}
     - {module: fuxi, version: '1.1', start: 2s}
-  care: {canary_for: 30s, soak: 2s}
-  orders:
+  strategy: {canary_duration: 30s, soak: 2s}
+  commands:
     - {kind: upgrade, at: 28m, versions: {pangu: '1.1', fuxi: '1.1'}}
 
 load:
@@ -79,7 +79,7 @@ load:
     start: 1m
     arrival: {kind: poisson, rate: 20/s}
     day: {length: 1h}
-    crowds: [{at: 48m, factor: 4, rise: 30s, lasts: 2m}]
+    crowds: [{at: 48m, factor: 4, rise: 30s, duration: 2m}]
     pages: {home: 4, product: 8, buy: 1}
   - kind: odps-queries
     name: analysts

@@ -55,7 +55,7 @@ ace:
             - {kind: compute, time: 30ms}
 shennong:
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 30s, means: [rack-power-loss]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 30s, detects: [rack-power-loss]}
 
 load:
   - {kind: web, name: users, application: shop, start: 45s, arrival: {kind: poisson, rate: 20/s}, pages: {home: 4, product: 8, buy: 1}}
@@ -75,4 +75,4 @@ faults:
 expect:
   - pangu.chunks_lost == 0
   - rds.lost_transactions_count == 0
-  - odps.failed_statements == 0
+  - odps.statements_failed_count == 0

@@ -24,7 +24,7 @@ ace:
     - name: shop
       pages:
         home: {steps: [{kind: compute, time: {kind: exponential, mean: 20ms}}]}
-        order: {steps: [{kind: compute, time: 30ms}], sends: true}
+        order: {steps: [{kind: compute, time: 30ms}], side_effects: true}
       instances: 4
       versions:
         - {version: '1.0'}
@@ -40,8 +40,8 @@ ace:
 
 shennong:
   rules:
-    - {name: errors-of-pages, kind: threshold, figure: ace.errors_ratio, above: 0.01, held: 0s}
-    - {name: users-wait, kind: threshold, figure: ace.waiting_count, above: 100}
+    - {name: errors-of-pages, kind: threshold, metric: ace.errors_ratio, above: 0.01, for: 0s}
+    - {name: users-wait, kind: threshold, metric: ace.waiting_count, above: 100}
 
 load:
   - {kind: web, name: users, application: shop, arrival: {kind: poisson, rate: 40/s}, pages: {home: 9, order: 1}}

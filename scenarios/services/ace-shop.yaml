@@ -61,7 +61,7 @@ load:
     application: shop
     arrival: {kind: poisson, rate: 20/s}
     day: {length: 8m}
-    crowds: [{at: 11m, factor: 6, rise: 20s, lasts: 1m}]
+    crowds: [{at: 11m, factor: 6, rise: 20s, duration: 1m}]
     pages: {home: 4, product: 10, cart: 2, buy: 1}
 
 expect:

@@ -31,5 +31,5 @@ load:
   - {kind: ecs-trace, name: azure, format: azure-vm, file: azure_vm_v1/azure_vm_dev.csv.gz, sample: 2%}
 
 expect:
-  - ecs.refused_cores_ratio < 0.01
+  - ecs.rejected_cores_ratio < 0.01
   - ecs.start_s.p99 < 30s

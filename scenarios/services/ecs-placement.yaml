@@ -30,10 +30,10 @@ load:
     flavours: {g-2xlarge: 2, g-xlarge: 2, g-large: 2, c-xlarge: 2, c-large: 2, r-large: 2, t-small: 1}
 
 expect:
-  - ecs.refused_cores_ratio < 0.1
+  - ecs.rejected_cores_ratio < 0.1
   - ecs.start_s.p95 < 10s
 
-show: [ecs.refused_cores_ratio, ecs.used_hosts_ratio, ecs.largest_rack_ratio]
+show: [ecs.rejected_cores_ratio, ecs.used_hosts_ratio, ecs.largest_rack_ratio]
 
 sweep:
   ecs.placement: [best-fit, worst-fit, first-fit, random]

@@ -47,5 +47,5 @@ faults:
   - {kind: machine-crash, at: 16s, duration: 1m, target: {role: fuxi.tubo, mode: fixed, value: 2}}
 
 expect:
-  - odps.failed_statements == 0
+  - odps.statements_failed_count == 0
   - odps.statement_s.max < 60s

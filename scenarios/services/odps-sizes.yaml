@@ -53,4 +53,4 @@ load:
   - {kind: odps-queries, name: explorers, project: explorers, start: 10m, clients: 6, queries: *queries}
 
 expect:
-  - odps.failed_statements == 0
+  - odps.statements_failed_count == 0

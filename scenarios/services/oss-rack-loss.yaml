@@ -35,5 +35,5 @@ faults:
 
 expect:
   - pangu.acknowledged_lost_count == 0
-  - oss.errors_count == 0
+  - oss.operations_failed_count == 0
   - oss.latency_s.max < 45s

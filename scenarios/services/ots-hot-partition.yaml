@@ -18,7 +18,7 @@ cluster:
 
 pangu: {dataset: {bytes: 256MiB, file_size: 128MiB}}
 fuxi:
-  services: {renew_every: 1s, look_every: 1s, settle: 4s}
+  services: {renew_every: 1s, check_every: 1s, settle: 4s}
 ots:
   workers: 4
   threads: 1
@@ -33,6 +33,6 @@ load:
 
 expect:
   - ots.operations_failed_count == 0
-  - fuxi.owners_at_once_count == 1
+  - fuxi.concurrent_owners_max == 1
   - fuxi.partitions_split_count > 2
   - fuxi.partitions_migrated_count > 2

@@ -21,21 +21,21 @@ shennong:
   inspect: 15s
   period: 15s
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1m}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5}
-    - {name: disk-errors, kind: threshold, figure: disk.errors_count, aggregate: sum, above: 0.5}
-    - {name: disk-full, kind: threshold, figure: disk.used_ratio, above: 90%}
-    - {name: disk-above-peers, kind: peers, figure: disk.latency_s, above: 3, held: 1m}
-    - {name: answers-above-peers, kind: peers, figure: process.answer_s, above: 4, held: 1m}
-    - {name: cores-above-peers, kind: peers, figure: process.cpu_cores, above: 20, held: 1m}
-    - {name: memory-grows, kind: rate, figure: process.memory_bytes, above: 1MB/s, held: 2m}
-    - {name: resent-above-past, kind: baseline, figure: machine.resent_ratio, above: 6, signed: true}
-    - {name: clock-beside-monitor, kind: threshold, figure: machine.clock_offset_s, above: 20ms}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1m}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5}
+    - {name: disk-errors, kind: threshold, metric: disk.errors_count, aggregate: sum, above: 0.5}
+    - {name: disk-full, kind: threshold, metric: disk.used_ratio, above: 90%}
+    - {name: disk-above-peers, kind: peers, metric: disk.latency_s, above: 3, for: 1m}
+    - {name: answers-above-peers, kind: peers, metric: process.answer_s, above: 4, for: 1m}
+    - {name: cores-above-peers, kind: peers, metric: process.cpu_cores, above: 20, for: 1m}
+    - {name: memory-grows, kind: rate, metric: process.memory_bytes, above: 1MB/s, for: 2m}
+    - {name: resent-above-past, kind: baseline, metric: machine.resent_ratio, above: 6, signed: true}
+    - {name: clock-beside-monitor, kind: threshold, metric: machine.clock_offset_s, above: 20ms}
 
 expect:
   - shennong.cpu_per_machine_cores < 0.001
   - shennong.sent_bytes_per_s < 100MB/s
-  - shennong.lag_s < 1s
+  - shennong.delivery_delay_s < 1s
   - shennong.alarms_count == 0
 
 sweep:

@@ -36,31 +36,31 @@ shennong:
   period: 30s
   rules:
     # What is silent or fails says so itself.
-    - {name: rack-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1m, group: rack, share: 80%, silences: [machine-silent, process-down], means: [rack-power-loss, switch-loss]}
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 1m, silences: [process-down], means: [machine-crash]}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5, means: [process-kill]}
-    - {name: process-stuck, kind: threshold, figure: process.responding, below: 0.5, means: [process-pause]}
-    - {name: disk-stuck, kind: threshold, figure: disk.waiting_s, above: 5s, means: [disk-hang]}
-    - {name: disk-errors, kind: threshold, figure: disk.errors_count, aggregate: sum, above: 0.5, means: [disk-fail, disk-io-error]}
-    - {name: disk-full, kind: threshold, figure: disk.used_ratio, above: 90%, means: [disk-full]}
+    - {name: rack-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1m, group: rack, share: 80%, inhibits: [machine-silent, process-down], detects: [rack-power-loss, switch-loss]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 1m, inhibits: [process-down], detects: [machine-crash]}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5, detects: [process-kill]}
+    - {name: process-stuck, kind: threshold, metric: process.responding, below: 0.5, detects: [process-pause]}
+    - {name: disk-stuck, kind: threshold, metric: disk.waiting_s, above: 5s, detects: [disk-hang]}
+    - {name: disk-errors, kind: threshold, metric: disk.errors_count, aggregate: sum, above: 0.5, detects: [disk-fail, disk-io-error]}
+    - {name: disk-full, kind: threshold, metric: disk.used_ratio, above: 90%, detects: [disk-full]}
 
-    - {rule_set: fixed-limits, name: disk-above-limit, kind: threshold, figure: disk.latency_s, above: 50ms, held: 1m, means: [disk-slow]}
-    - {rule_set: fixed-limits, name: answers-above-limit, kind: threshold, figure: process.answer_s, above: 100ms, held: 1m, means: [process-slow]}
-    - {rule_set: fixed-limits, name: cores-above-limit, kind: threshold, figure: machine.cpu_busy_ratio, above: 80%, held: 1m, means: [process-runaway]}
-    - {rule_set: fixed-limits, name: memory-above-limit, kind: threshold, figure: machine.memory_used_ratio, above: 80%, means: [memory-leak]}
-    - {rule_set: fixed-limits, name: resent-above-limit, kind: threshold, figure: machine.resent_ratio, above: 5%, held: 30s, means: [network-loss]}
-    - {rule_set: fixed-limits, name: machine-below-limit, kind: threshold, figure: machine.slowdown_ratio, above: 5, held: 1m, means: [machine-slow]}
-    - {rule_set: fixed-limits, name: clock-ahead, kind: threshold, figure: machine.clock_offset_s, above: 500ms, means: [clock-skew, clock-drift]}
-    - {rule_set: fixed-limits, name: samples-half-a-second-late, kind: threshold, figure: machine.clock_offset_s, below: -500ms, means: [network-delay, clock-skew, clock-drift]}
+    - {rule_set: fixed-limits, name: disk-above-limit, kind: threshold, metric: disk.latency_s, above: 50ms, for: 1m, detects: [disk-slow]}
+    - {rule_set: fixed-limits, name: answers-above-limit, kind: threshold, metric: process.answer_s, above: 100ms, for: 1m, detects: [process-slow]}
+    - {rule_set: fixed-limits, name: cores-above-limit, kind: threshold, metric: machine.cpu_busy_ratio, above: 80%, for: 1m, detects: [process-runaway]}
+    - {rule_set: fixed-limits, name: memory-above-limit, kind: threshold, metric: machine.memory_used_ratio, above: 80%, detects: [memory-leak]}
+    - {rule_set: fixed-limits, name: resent-above-limit, kind: threshold, metric: machine.resent_ratio, above: 5%, for: 30s, detects: [network-loss]}
+    - {rule_set: fixed-limits, name: machine-below-limit, kind: threshold, metric: machine.slowdown_ratio, above: 5, for: 1m, detects: [machine-slow]}
+    - {rule_set: fixed-limits, name: clock-ahead, kind: threshold, metric: machine.clock_offset_s, above: 500ms, detects: [clock-skew, clock-drift]}
+    - {rule_set: fixed-limits, name: samples-half-a-second-late, kind: threshold, metric: machine.clock_offset_s, below: -500ms, detects: [network-delay, clock-skew, clock-drift]}
 
-    - {rule_set: comparisons, name: disk-above-peers, kind: peers, figure: disk.latency_s, above: 3, held: 1m, means: [disk-slow]}
-    - {rule_set: comparisons, name: answers-above-peers, kind: peers, figure: process.answer_s, where: pangu.chunkserver, above: 2, period: 2m, held: 2m, means: [process-slow]}
-    - {rule_set: comparisons, name: cores-above-peers, kind: peers, figure: process.cpu_cores, above: 20, held: 1m, means: [process-runaway]}
-    - {rule_set: comparisons, name: memory-grows, kind: rate, figure: process.memory_bytes, above: 1MB/s, held: 2m, means: [memory-leak]}
-    - {rule_set: comparisons, name: resent-above-peers, kind: peers, figure: machine.resent_ratio, above: 8, period: 1m, held: 1m, means: [network-loss]}
-    - {rule_set: comparisons, name: machine-below-peers, kind: peers, figure: machine.slowdown_ratio, above: 1.5, held: 1m, means: [machine-slow]}
-    - {rule_set: comparisons, name: samples-late, kind: threshold, figure: machine.clock_offset_s, below: -20ms, held: 30s, means: [network-delay, clock-skew, clock-drift]}
-    - {rule_set: comparisons, name: clock-beside-monitor, kind: threshold, figure: machine.clock_offset_s, above: 20ms, held: 30s, means: [clock-skew, clock-drift]}
+    - {rule_set: comparisons, name: disk-above-peers, kind: peers, metric: disk.latency_s, above: 3, for: 1m, detects: [disk-slow]}
+    - {rule_set: comparisons, name: answers-above-peers, kind: peers, metric: process.answer_s, where: pangu.chunkserver, above: 2, period: 2m, for: 2m, detects: [process-slow]}
+    - {rule_set: comparisons, name: cores-above-peers, kind: peers, metric: process.cpu_cores, above: 20, for: 1m, detects: [process-runaway]}
+    - {rule_set: comparisons, name: memory-grows, kind: rate, metric: process.memory_bytes, above: 1MB/s, for: 2m, detects: [memory-leak]}
+    - {rule_set: comparisons, name: resent-above-peers, kind: peers, metric: machine.resent_ratio, above: 8, period: 1m, for: 1m, detects: [network-loss]}
+    - {rule_set: comparisons, name: machine-below-peers, kind: peers, metric: machine.slowdown_ratio, above: 1.5, for: 1m, detects: [machine-slow]}
+    - {rule_set: comparisons, name: samples-late, kind: threshold, metric: machine.clock_offset_s, below: -20ms, for: 30s, detects: [network-delay, clock-skew, clock-drift]}
+    - {rule_set: comparisons, name: clock-beside-monitor, kind: threshold, metric: machine.clock_offset_s, above: 20ms, for: 30s, detects: [clock-skew, clock-drift]}
   rule_set: fixed-limits
 
 # Single parts fail in the racks without masters, so that each fault is seen by itself and not by an outage of the platform.
@@ -73,7 +73,7 @@ faults:
   - {kind: process-pause, every: 25m, jitter: 24m, until: 110m, duration: {kind: uniform, low: 5s, high: 3m}, target: *one}
   - {kind: process-slow, every: 25m, jitter: 24m, until: 110m, factor: {between: [2, 50]}, duration: 8m, target: *one}
   - {kind: process-runaway, every: 25m, jitter: 24m, until: 110m, cores: 8, duration: 8m, target: *one}
-  - {kind: memory-leak, every: 25m, jitter: 24m, until: 110m, leaks: {between: [1MB/s, 100MB/s]}, duration: 12m, target: *one}
+  - {kind: memory-leak, every: 25m, jitter: 24m, until: 110m, leak_rate: {between: [1MB/s, 100MB/s]}, duration: 12m, target: *one}
   - {kind: disk-slow, every: 25m, jitter: 24m, until: 110m, factor: {between: [2, 50]}, duration: 8m, target: *one}
   - {kind: disk-hang, every: 25m, jitter: 24m, until: 110m, duration: {kind: uniform, low: 10s, high: 5m}, target: *one}
   - {kind: disk-io-error, every: 25m, jitter: 24m, until: 110m, share: {between: [1%, 50%]}, duration: 8m, target: *one}

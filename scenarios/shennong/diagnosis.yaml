@@ -30,11 +30,11 @@ shennong:
   inspect: 5s
   period: 10s
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 20s, means: [switch-loss, rack-power-loss]}
-    - {name: process-silent, kind: absence, figure: process.up, above: 20s, means: [switch-loss, rack-power-loss]}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5, means: [process-kill]}
-    - {name: slow-disk, kind: peers, figure: disk.latency_s, above: 5, held: 20s, means: [disk-slow]}
-    - {name: slow-answers, kind: peers, figure: process.answer_s, where: pangu.chunkserver, above: 5, held: 20s, means: [disk-slow]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 20s, detects: [switch-loss, rack-power-loss]}
+    - {name: process-silent, kind: absence, metric: process.up, above: 20s, detects: [switch-loss, rack-power-loss]}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5, detects: [process-kill]}
+    - {name: slow-disk, kind: peers, metric: disk.latency_s, above: 5, for: 20s, detects: [disk-slow]}
+    - {name: slow-answers, kind: peers, metric: process.answer_s, where: pangu.chunkserver, above: 5, for: 20s, detects: [disk-slow]}
 
 faults:
   - {kind: switch-loss, at: 2m, duration: 2m, target: {switch: r3/switch}}
@@ -44,4 +44,4 @@ faults:
 
 expect:
   - shennong.recall_ratio == 1
-  - shennong.named_ratio == 1
+  - shennong.root_cause_top1_ratio == 1

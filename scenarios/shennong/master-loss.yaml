@@ -29,9 +29,9 @@ shennong:
   inspect: 5s
   period: 10s
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 20s, silences: [process-down], means: [machine-crash]}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5, means: [process-kill]}
-    - {name: slow-disk, kind: peers, figure: disk.latency_s, above: 5, held: 20s, means: [disk-slow]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 20s, inhibits: [process-down], detects: [machine-crash]}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5, detects: [process-kill]}
+    - {name: slow-disk, kind: peers, metric: disk.latency_s, above: 5, for: 20s, detects: [disk-slow]}
 
 faults:
   - {kind: disk-slow, at: 1m, factor: 50, duration: 13m, target: {disk: r2/m1/d0}}

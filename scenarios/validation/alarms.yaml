@@ -14,7 +14,7 @@ shennong:
   rules:
     - name: gaussian
       kind: baseline
-      figure: machine.cpu_busy_ratio
+      metric: machine.cpu_busy_ratio
       above: 7.130438
       window: 6400
       samples: 1

@@ -33,13 +33,13 @@ validation:
   quick: false
   quantities:
     - quantity: "Ford10 T3 stripe MTTF days independent R=2"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-2}
       published: "4.99e+05d"
       source: "Table 3"
       calibrated: true
     - quantity: "Ford10 T3 stripe MTTF days independent RS(4-2)"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-4-2, pangu.dataset.bytes: 4MiB}
       published: "1.35e+09d"
       source: "Table 3"
@@ -49,7 +49,7 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(9-4)"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-9-4, pangu.dataset.bytes: 9MiB}
       published: "9.01e+15d"
       source: "Table 3"
@@ -59,7 +59,7 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "Ford10 T3 stripe MTTF days independent RS(8-4)"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: rs-8-4, pangu.dataset.bytes: 8MiB}
       published: "1.80e+16d"
       source: "Table 3"
@@ -69,31 +69,31 @@ validation:
           The rows of codes in Table 3 do not follow from the paper's own chain with the rates that give its rows of
           replicas.
     - quantity: "stripe MTTF without correlation, R=3"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-3}
       published: "1.35e+09d"
       source: "Table 3"
       calibrated: true
     - quantity: "stripe MTTF without correlation, R=3"
-      estimate: {figure: mttdl, method: counting}
+      estimate: {metric: mttdl, method: counting}
       given: {pangu.redundancy: replicas-3}
       published: "1.35e+09d"
       tolerance: 1%
       source: "Table 3"
       calibrated: true
     - quantity: "stripe MTTF without correlation, R=4"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-4}
       published: "2.75e+12d"
       source: "Table 3"
     - quantity: "stripe MTTF without correlation, R=4"
-      estimate: {figure: mttdl, method: counting}
+      estimate: {metric: mttdl, method: counting}
       given: {pangu.redundancy: replicas-4}
       published: "2.75e+12d"
       tolerance: 1%
       source: "Table 3"
     - quantity: "stripe MTTF without correlation, R=5"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given: {pangu.redundancy: replicas-5}
       published: "8.98e+15d"
       source: "Table 3"
@@ -102,7 +102,7 @@ validation:
         reason: >-
           The table has twice what the paper's own chain gives.
     - quantity: "stripe MTTF with 37 % of the failures in bursts of nine, R=2"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given:
         cluster.racks: 125
         cluster.machines_per_rack: 40
@@ -114,7 +114,7 @@ validation:
       source: "Table 3; the size of a burst among 5,000 nodes is fitted to R=2"
       calibrated: true
     - quantity: "stripe MTTF with 37 % of the failures in bursts of nine, R=3"
-      estimate: {figure: mttdl, method: biasing}
+      estimate: {metric: mttdl, method: biasing}
       given:
         cluster.racks: 125
         cluster.machines_per_rack: 40

@@ -34,7 +34,7 @@ pangu:
 fuxi:
   resources: {reserved_cores: 1}
   offer: 4.4ms
-  decisions_at_once: 2
+  concurrent_decisions: 2
   # With 16 MiB it takes twice as long to simulate.
   spread: {piece: 64MiB}
 
@@ -42,7 +42,7 @@ load:
   - kind: fuxi-jobs
     name: mix
     clients: 200
-    order: in-turn
+    order: round-robin
     start: 5s
     ramp: 5m
     jobs:
@@ -63,7 +63,7 @@ expect:
   - fuxi.jobs_failed_count == 0
   - fuxi.jobs_unaccounted_count == 0
 
-calibrated: ["fuxi.decisions_at_once"]
+calibrated: ["fuxi.concurrent_decisions"]
 
 validation:
   source: Zhang et al., Fuxi, VLDB 2014, sec. 5.2, figure 10 and table 2

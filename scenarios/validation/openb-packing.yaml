@@ -17,7 +17,7 @@ load:
     file: alibaba_openb2023/openb_pods_all.csv.gz
     hosts: alibaba_openb2023/openb_gpu_nodes.csv
     order: shuffled
-    ask: 130%
+    demand: 130%
     policy: fragmentation
 
 validation:
@@ -26,7 +26,7 @@ validation:
   quantities:
     - quantity: GPUs given away by Random, 100 % asked for
       metric: ecs.packing_gpu_ratio
-      given: {"load[0].ask": 100%, "load[0].policy": random}
+      given: {"load[0].demand": 100%, "load[0].policy": random}
       published: "0.863"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
@@ -38,7 +38,7 @@ validation:
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by DotProd, 100 % asked for
       metric: ecs.packing_gpu_ratio
-      given: {"load[0].ask": 100%, "load[0].policy": {kind: dot-product, resources: [cpu, gpu]}}
+      given: {"load[0].demand": 100%, "load[0].policy": {kind: dot-product, resources: [cpu, gpu]}}
       published: "0.906"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
@@ -50,7 +50,7 @@ validation:
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by BestFit, 100 % asked for
       metric: ecs.packing_gpu_ratio
-      given: {"load[0].ask": 100%, "load[0].policy": {kind: best-fit, resources: [cpu, gpu]}}
+      given: {"load[0].demand": 100%, "load[0].policy": {kind: best-fit, resources: [cpu, gpu]}}
       published: "0.929"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
@@ -62,7 +62,7 @@ validation:
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv
     - quantity: GPUs given away by FGD, 100 % asked for
       metric: ecs.packing_gpu_ratio
-      given: {"load[0].ask": 100%}
+      given: {"load[0].demand": 100%}
       published: "0.952"
       tolerance: {absolute: "0.01"}
       source: mean of 10 seeds, expected_results/analysis_allo_discrete.csv

@@ -31,7 +31,7 @@ validation:
   quick: false
   quantities:
     - quantity: "P disk has undetected LSE (ttl_h=9259.0, scrub_h=168.0)"
-      estimate: {figure: lost-groups, method: biasing}
+      estimate: {metric: lost-groups, method: biasing}
       given:
         cluster.racks: 2
         cluster.machines_per_rack: 1
@@ -44,7 +44,7 @@ validation:
       published: "9.017631494e-05"
       source: "1-(ttl/T)(1-exp(-T/ttl)) time-average over scrub interval T; times the 0.01 failures of the disk with the other copy"
     - quantity: "SimEDC disk weibull P fail 10y"
-      estimate: {figure: any-loss, method: plain}
+      estimate: {metric: any-loss, method: plain}
       given:
         runs: 300
         cluster.racks: 1
@@ -57,7 +57,7 @@ validation:
       published: "0.6321205588"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "SimEDC disk weibull AFR year1"
-      estimate: {figure: any-loss, method: plain}
+      estimate: {metric: any-loss, method: plain}
       given:
         runs: 2000
         cluster.racks: 1
@@ -70,19 +70,19 @@ validation:
       published: "0.07305195141"
       source: "1-exp(-(t/eta)^beta), as the loss of data without redundancy"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 20
         pangu.redundancy: rs-17-3
         pangu.placement: random
         pangu.dataset.bytes: 17MiB
-        faults: "[{kind: rack-power-loss, every: 6.5d, duration: 1s, not_returning: 7.2120687e-05, target: {rack: r0}}]"
+        faults: "[{kind: rack-power-loss, every: 6.5d, duration: 1s, machine_loss_probability: 7.2120687e-05, target: {rack: r0}}]"
         durability: "{horizon: 364d, repair: {time: 1s, assume_spares: true}}"
       published: "7.353799499e-12"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=20, d=17, afr=0.00405, days=6.5), each shard replaced that long after its failure"
-      estimate: {figure: any-loss-in-a-year, method: biasing}
+      estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 20
@@ -94,19 +94,19 @@ validation:
       published: "2.941519800e-11"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 3
         pangu.redundancy: replicas-3
         pangu.placement: random
         pangu.dataset.bytes: 1MiB
-        faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, not_returning: 2.7396885e-05, target: {rack: r0}}]"
+        faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, machine_loss_probability: 2.7396885e-05, target: {rack: r0}}]"
         durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.002316097e-11"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=3, d=1, afr=0.04, days=0.25), each shard replaced that long after its failure"
-      estimate: {figure: any-loss-in-a-year, method: biasing}
+      estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 3
@@ -118,19 +118,19 @@ validation:
       published: "9.006948291e-11"
       source: "3 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 11
         pangu.redundancy: rs-8-3
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
-        faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, not_returning: 2.7396885e-05, target: {rack: r0}}]"
+        faults: "[{kind: rack-power-loss, every: 0.25d, duration: 1s, machine_loss_probability: 2.7396885e-05, target: {rack: r0}}]"
         durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "2.713969170e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.04, days=0.25), each shard replaced that long after its failure"
-      estimate: {figure: any-loss-in-a-year, method: biasing}
+      estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 11
@@ -142,19 +142,19 @@ validation:
       published: "1.085587668e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 11
         pangu.redundancy: rs-8-3
         pangu.placement: random
         pangu.dataset.bytes: 8MiB
-        faults: "[{kind: rack-power-loss, every: 1.0d, duration: 1s, not_returning: 4.1095046e-05, target: {rack: r0}}]"
+        faults: "[{kind: rack-power-loss, every: 1.0d, duration: 1s, machine_loss_probability: 4.1095046e-05, target: {rack: r0}}]"
         durability: "{horizon: 365d, repair: {time: 1s, assume_spares: true}}"
       published: "3.434509650e-13"
       source: "Backblaze's calculator: shards fail within fixed periods, at whose ends all are replaced"
     - quantity: "Backblaze annual loss prob (n=11, d=8, afr=0.015, days=1.0), each shard replaced that long after its failure"
-      estimate: {figure: any-loss-in-a-year, method: biasing}
+      estimate: {metric: any-loss-in-a-year, method: biasing}
       given:
         cluster.racks: 1
         cluster.machines_per_rack: 11
@@ -166,7 +166,7 @@ validation:
       published: "1.373803860e-12"
       source: "4 times the calculator, which misses the overlaps across the ends of its periods"
     - quantity: "SimEDC PDL 10y intended model (bw_MBps=4)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
         cluster.machines_per_rack: 4
@@ -178,7 +178,7 @@ validation:
       tolerance: {absolute: 0.012}
       source: "an independent simulation of SimEDC's model: 1,500 runs, standard error 0.004"
     - quantity: "HDFS-1094 scheme1 P loss given 3 failures (B=30000000, N=1000)"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 25
         cluster.machines_per_rack: 40
@@ -187,7 +187,7 @@ validation:
       published: "0.165"
       source: "HDFS-1094: 1-(1-1/C(N,r))^B"
     - quantity: "HDFS-1094 scheme1 (B=30000000, N=1000)"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 25
         cluster.machines_per_rack: 40
@@ -196,15 +196,15 @@ validation:
       published: "0.1651817673"
       source: "HDFS-1094: 1-(1-1/C(N,r))^B"
     - quantity: "clyso nines default PG loss rate"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       published: "0.00609"
       source: "clyso-nines: tool output (seed 42): 10 hosts x16 OSDs, size 3, 4096 PGs, 3 random OSD failures"
     - quantity: "clyso nines default PG loss rate"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       published: "0.006088763993"
       source: "clyso-nines: C(H,f)n^f/C(N,f)*(1-(1-p)^PGs), p=C(H-f,r-f)/C(H,r)/n^f"
     - quantity: "clyso nines 8 3 20hosts PG loss rate"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 20
         pangu.redundancy: rs-8-3
@@ -214,7 +214,7 @@ validation:
       published: "0.00157"
       source: "clyso-nines: tool output: 20 hosts x16, 8+3, 2048 PGs, 4 failures"
     - quantity: "clyso nines 8 3 20hosts PG loss rate"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       given:
         cluster.racks: 20
         pangu.redundancy: rs-8-3
@@ -224,12 +224,12 @@ validation:
       published: "0.001574585339"
       source: "clyso-nines: its formula"
     - quantity: "clyso nines 1024osd PG loss rate"
-      estimate: {figure: any-loss, method: counting}
+      estimate: {metric: any-loss, method: counting}
       given: {cluster.racks: 32, cluster.machines_per_rack: 32, pangu.placement.groups: 32768, pangu.dataset.bytes: 1TiB}
       published: "0.0001836246249"
       source: "clyso-nines: its formula"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=10)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
         cluster.machines_per_rack: 4
@@ -240,7 +240,7 @@ validation:
       published: "0.004082647246"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "SimEDC PDL 10y leading order (bw_MBps=40)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 8
         cluster.machines_per_rack: 4
@@ -251,7 +251,7 @@ validation:
       published: "0.0002551654529"
       source: "fails*(31 l D)(30 l D)/2*q; q=P(distinct racks & triple used)"
     - quantity: "mlec sim 7+3 nines 2 concurrent (j=2)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
         cluster.machines_per_rack: 10
@@ -264,7 +264,7 @@ validation:
       tolerance: 5.7%
       source: "mlec-sim: 1.811 nines; ten pools of ten disks, AFR 5 %; README, whose standard error is 0.008 nines"
     - quantity: "mlec sim 7+3 nines 3 concurrent (j=3)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
         cluster.machines_per_rack: 10
@@ -276,7 +276,7 @@ validation:
       published: "3.979e-05"
       source: "mlec-sim: 4.4 nines; ten pools of ten disks, AFR 5 %; the leading order of its chain"
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
         cluster.machines_per_rack: 10
@@ -294,7 +294,7 @@ validation:
           The tool lies 5 % above the leading order of its own chain. A year that begins with whole stripes, as here, lies
           2 % below it.
     - quantity: "mlec sim 7+3 nines 4 concurrent (j=4)"
-      estimate: {figure: any-loss, method: biasing}
+      estimate: {metric: any-loss, method: biasing}
       given:
         cluster.racks: 10
         cluster.machines_per_rack: 10

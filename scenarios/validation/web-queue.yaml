@@ -30,7 +30,7 @@ ace:
       routing: {timeout: 1h, queue_timeout: 1h}
 
 load:
-  - {kind: web, application: queue, arrival: {kind: poisson, rate: 8/s}, visit: 1, patience: 1h}
+  - {kind: web, application: queue, arrival: {kind: poisson, rate: 8/s}, visit: 1, timeout: 1h}
 
 validation:
   source: Erlang C; Gross and others, Fundamentals of Queueing Theory, section 2.3

@@ -28,27 +28,27 @@ validation:
   quick: false
   quantities:
     - quantity: "blocks lost if 0.5 % of the nodes do not survive a restart, in 100"
-      estimate: {figure: lost-groups, method: biasing}
+      estimate: {metric: lost-groups, method: biasing}
       given:
         faults: "[{kind: machine-loss, at: 1h, target: {role: pangu.chunkserver, mode: fixed, value: 18}}]"
         durability.repair.time: 12m
       published: "0.072"
       source: "a handful of blocks; 63e6 C(18,3)/C(3500,3) = 7.2"
     - quantity: "blocks lost if 1 % do not, in 100"
-      estimate: {figure: lost-groups, method: counting}
+      estimate: {metric: lost-groups, method: counting}
       given:
         faults: "[{kind: machine-loss, at: 1h, target: {role: pangu.chunkserver, mode: fixed, value: 35}}]"
         durability.repair.time: 12m
       published: "0.5775"
       source: "63e6 C(35,3)/C(3500,3) = 57.75"
     - quantity: "blocks lost in a year by uncorrelated failures, in 100, if a node is restored in 12 minutes"
-      estimate: {figure: lost-groups, method: biasing}
+      estimate: {metric: lost-groups, method: biasing}
       given: {durability.repair.time: 12m}
       published: "0.00005"
       tolerance: {bound: lower}
       source: "the probability of losing a block in a year is less than .005"
     - quantity: "replicas on a node"
-      estimate: {figure: pieces-mean, method: layout}
+      estimate: {metric: pieces-mean, method: layout}
       given:
         pangu.dataset.bytes: 3276TB
         durability.horizon: 2h
@@ -56,7 +56,7 @@ validation:
       published: "54000"
       source: "63 million blocks, three replicas, 3,500 nodes"
     - quantity: "time to restore the replicas of a node, after it was declared dead"
-      estimate: {figure: repair-time, method: plain}
+      estimate: {metric: repair-time, method: plain}
       given:
         pangu.dataset.bytes: 3276TB
         durability.horizon: 2h

@@ -56,7 +56,7 @@ def lines() -> Iterator[Line]:
         return
     with TemporaryDirectory() as folder:
         (Path(folder) / "thousand.yaml").write_text(SCENARIO, encoding="utf-8")
-        results = feitian_sim.run(Path(folder) / "thousand.yaml", output=folder, twin=False)
+        results = feitian_sim.run(Path(folder) / "thousand.yaml", output=folder, baseline=False)
         fill_up(results.run_folders[0] / "facts" / "pangu.operation.parquet", 1_000_000)
         yield from measured(results.directory)
 

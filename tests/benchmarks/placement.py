@@ -21,7 +21,7 @@ PODS = {
     "format": "alibaba-gpu",
     "file": "alibaba_openb2023/openb_pods_all.csv.gz",
     "hosts": "alibaba_openb2023/openb_gpu_nodes.csv",
-    "ask": "130%",
+    "demand": "130%",
     "order": "shuffled",
 }
 

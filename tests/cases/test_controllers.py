@@ -97,17 +97,17 @@ def warnings(*overrides: str) -> str:
 def test_blind_gates_are_reported_and_the_damage_is_counted() -> None:
     """All 4 x 2 machines run a chunk server, and no gate stops the release."""
     assert "shennong.rules" in warnings()
-    assert run("dayu-blind-gates").metrics["dayu.machines_hit_count"] == 8
+    assert run("dayu-blind-gates").metrics["dayu.bad_version_machines_count"] == 8
 
 
 @pytest.mark.parametrize(
     ("rule", "expected"),
     [
-        ("figure: process.failed_answers_ratio", ""),
-        ("figure: disk.used_ratio", "no gate can see"),
-        ("figure: process.failed_answers_ratio, where: nuwa.server", "no gate can see"),
-        ("figure: process.failed_answers_ratio, group: rack", "no gate can see"),
-        ("figure: process.failed_answers_ratio, held: 10m", "raise dayu.care.canary_for"),
+        ("metric: process.failed_answers_ratio", ""),
+        ("metric: disk.used_ratio", "no gate can see"),
+        ("metric: process.failed_answers_ratio, where: nuwa.server", "no gate can see"),
+        ("metric: process.failed_answers_ratio, group: rack", "no gate can see"),
+        ("metric: process.failed_answers_ratio, for: 10m", "raise dayu.strategy.canary_duration"),
     ],
 )
 def test_a_rule_that_cannot_stop_the_release_is_reported(rule: str, expected: str) -> None:
@@ -133,7 +133,12 @@ def test_a_dead_machine_is_not_the_canary() -> None:
     assert (end["outcome"], end["machines_hit"]) == ("rolled-back", len({*masters, canary}))
 
 
-SHORT = ("duration=5m", "dayu.care={canary_for: 1m, soak: 1s}", "dayu.patience=20s", "dayu.orders[0].at=5s")
+SHORT = (
+    "duration=5m",
+    "dayu.strategy={canary_duration: 1m, soak: 1s}",
+    "dayu.node_timeout=20s",
+    "dayu.commands[0].at=5s",
+)
 
 
 @pytest.mark.slow

@@ -89,7 +89,7 @@ def test_latent_corruption_is_a_risk_from_the_fault_on(model: str):
 def test_an_undetected_failure_has_no_final_cost_and_counts_chunks(model: str):
     """Each stripe of rs-6-2 is on all eight servers, so all 32 chunks of 64 MiB are affected, in 6 stripes."""
     metrics = cell("faults: [{kind: machine-loss, at: 20s, target: {machine: r6/m0}}]", model, "rs-6-2", "47s")
-    assert metrics["pangu.chunks_short_count"] in (30, 32), "the last stripe has only four pieces"
+    assert metrics["pangu.under_replicated_chunks_count"] in (30, 32), "the last stripe has only four pieces"
     for name in (AT_RISK, "pangu.replicas_repaired_count", "pangu.repaired_bytes", "hardware.uplink_bytes"):
         assert isinstance(metrics[name], AtLeast), name
 
@@ -117,7 +117,7 @@ def test_an_unfinished_drain_has_moved_at_least_so_much(model: str):
 def test_new_virtual_disks_are_neither_lost_nor_at_risk(run: int):
     """There is no fault: 0."""
     metrics = case("phantom-chunks-lost", run=run)
-    for name in (AT_RISK, "pangu.chunks_lost", "pangu.chunks_short_count", "pangu.chunks_unavailable_max"):
+    for name in (AT_RISK, "pangu.chunks_lost", "pangu.under_replicated_chunks_count", "pangu.chunks_unavailable_max"):
         assert metrics[name] == 0, name
 
 

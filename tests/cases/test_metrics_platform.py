@@ -90,7 +90,7 @@ def test_a_short_pause_of_the_leader_is_a_vacancy_and_no_failover() -> None:
     metrics = run(
         f"{CELL}faults: [{{kind: process-pause, at: 10s, target: {{leader: fuxi.master}}, duration: 1s}}]"
     ).metrics
-    assert (metrics["nuwa.office_vacant_s.max"], metrics["fuxi.failover_s.count"]) == (1, 0)
+    assert (metrics["nuwa.service_leaderless_s.max"], metrics["fuxi.failover_s.count"]) == (1, 0)
 
 
 @pytest.mark.slow

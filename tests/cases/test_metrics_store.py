@@ -62,7 +62,9 @@ def test_preloaded_objects_are_not_counted(objects: int, seeks: int):
     metrics = build(load_text(CASE.replace("ratios:", f"objects: {objects}, ratios:"))).run().metrics
     assert metrics["oss.operations_per_s"] == pytest.approx(4.6, abs=0.6)
     assert metrics["oss.get_latency_s.mean"] == pytest.approx(seeks * 0.0127, abs=0.003)
-    assert metrics["oss.written_bytes_per_s"] == metrics["oss.errors_count"] == metrics["ots.errors_count"] == 0
+    assert (
+        metrics["oss.written_bytes_per_s"] == metrics["oss.operations_failed_count"] == metrics["ots.errors_count"] == 0
+    )
     assert metrics["oss.available_ratio"] == metrics["oss.stored_ratio"] == 1
     assert "oss.put_latency_s.count" not in metrics
 
@@ -107,7 +109,11 @@ def test_requests_of_the_platform_are_not_counted():
 
 def test_a_missing_object_is_an_answer():
     metrics = metrics_of("oss", [(0, 1, "NoSuchKey"), (1, 2, "NotModified"), (2, 3, "PreconditionFailed")])
-    assert (metrics["oss.errors_count"], metrics["oss.rejected_count"], metrics["oss.available_ratio"]) == (0, 1, 1)
+    assert (metrics["oss.operations_failed_count"], metrics["oss.rejected_count"], metrics["oss.available_ratio"]) == (
+        0,
+        1,
+        1,
+    )
 
 
 @pytest.mark.slow
@@ -130,5 +136,5 @@ load:
         .run()
         .metrics
     )
-    assert metrics["odps.statements_per_hour"] == metrics["odps.failed_statements"] == 0
+    assert metrics["odps.statements_per_hour"] == metrics["odps.statements_failed_count"] == 0
     assert (metrics["odps.statement_s.open"], metrics["odps.quota_wait_s.open"]) == (3, 2)

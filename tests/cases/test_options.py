@@ -102,9 +102,9 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].fanout", "load=[{kind: rpc, outstanding: 1, discovery: {}, fanout: 3}]"),
     ("load[0].think", "load=[{kind: nuwa-history, ratios: {get: 1}, script: [], think: 1s}]"),
     ("load[0].jobs[0].weight", "fuxi={}",
-     f"load=[{{kind: fuxi-jobs, clients: 1, order: in-turn, jobs: [{{weight: 2, job: {JOB}}}]}}]"),
+     f"load=[{{kind: fuxi-jobs, clients: 1, order: round-robin, jobs: [{{weight: 2, job: {JOB}}}]}}]"),
     ("load[0].rate", *_trace("task", "rate: 1MB/s")),
-    ("load[0].shortest", *_trace("bytes", "shortest: 2s")),
+    ("load[0].default_duration", *_trace("bytes", "default_duration: 2s")),
     ("load[0].instances_per_worker", *_trace("bytes", "instances_per_worker: 2")),
     ("load[0].popularity", "fuxi={}", f"load=[{{kind: fuxi-service, clients: 1, popularity: zipf, service: {SERVICE}}}]"),
     ("fuxi.schedule.preemption", "fuxi={schedule: {preempts: false, preemption: largest}}"),
@@ -117,7 +117,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("ots.hot.split_above", "fuxi={}", "ots={hot: {kind: leave-alone, split_above: 7/s}}"),
     ("fuxi.spread.seeds", "fuxi={spread: {peers: false, seeds: 9}}"),
     ("faults[0].replace_after", "faults=[{kind: rack-power-loss, at: 1s, target: {rack: r1}, replace_after: 1d}]"),
-    ("faults[0].dark_for", "faults=[{kind: cluster-brownout, at: 1s, dark_for: 5s}]"),
+    ("faults[0].power_loss_duration", "faults=[{kind: cluster-brownout, at: 1s, power_loss_duration: 5s}]"),
     ("load[0].maxscanlength", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: a, maxscanlength: 5}]"),
     ("load[0].workload", "fuxi={}", TABLE, "load=[{kind: ycsb, clients: 1, workload: c, readproportion: 0.5, "
      "updateproportion: 0.5}]"),
@@ -129,7 +129,7 @@ EXAMPLES: tuple[tuple[str, ...], ...] = (
     ("load[0].terminal_waits", *_database("replicas: 0"),
      f"load=[{{kind: rds-oltp, database: db, {OPEN}, terminal_waits: false}}]"),
     ("rds.databases[0].cores", *_database("flavour: g-large, cores: 16")),
-    ("rds.databases[0].when_standby_silent", *_database("standby: false, when_standby_silent: wait")),
+    ("rds.databases[0].on_standby_timeout", *_database("standby: false, on_standby_timeout: wait")),
 )  # fmt: skip
 
 
@@ -306,10 +306,10 @@ def file(tmp_path: Path) -> str:
 
 @pytest.mark.slow
 def test_compare_prints_each_warning_of_its_runs_once_for_a_variant(file, tmp_path, capsys):
-    settings = ["--set=pangu.model=batched", "--set=twin=true", "--vary=pangu.repair.weight=1,0.1", "--runs=2"]
+    settings = ["--set=pangu.model=batched", "--set=baseline=true", "--vary=pangu.repair.weight=1,0.1", "--runs=2"]
     assert invoke(["compare", file, *settings, "-q", "--no-figures", "-o", str(tmp_path / "out")]) == ExitCode.DONE
     twin, weight = capsys.readouterr().err.splitlines()
-    assert twin.startswith("warning: twin has no effect")
+    assert twin.startswith("warning: baseline has no effect")
     assert weight.endswith("weight=0.1 2 runs: the batched model leaves out these keys: pangu.repair.weight")
 
 

@@ -45,10 +45,10 @@ def test_a_part_must_fit_into_a_message():
     """With its header of 512 bytes, a part may have 67,108,864 - 512 = 67,108,352 bytes."""
     case = CASES / "oss-part-64mib.yaml"
     message = problems(case)["oss.client.part"]
-    assert "kuafu.largest" in message
+    assert "kuafu.max_message_size" in message
     assert "67108352B" in message
     assert problems(case, "oss.client.part=67108353B")
-    for fitting in ("oss.client.part=67108352B", "kuafu.largest=128MiB", "load[0].size=1MiB"):
+    for fitting in ("oss.client.part=67108352B", "kuafu.max_message_size=128MiB", "load[0].size=1MiB"):
         assert load(case, [fitting]).warnings == ()
 
 
@@ -65,7 +65,7 @@ def test_failures_need_time_between_them():
 @pytest.mark.parametrize(
     ("text", "key", "cause"),
     [
-        ("load: [{kind: rpc, outstanding: 1, request_size: 65MiB}]", "load[0].request_size", "kuafu.largest"),
+        ("load: [{kind: rpc, outstanding: 1, request_size: 65MiB}]", "load[0].request_size", "kuafu.max_message_size"),
         ("nuwa: {}\nload: [{kind: nuwa, clients: 1, ratios: {put: 1}, value_size: 2MiB}]", "load[0].value_size", "limit"),
         ("pangu: {}\nload: [{kind: append, clients: 1, record_size: 65MiB}]", "load[0].record_size", "chunk_size"),
         ("pangu: {}\nload: [{kind: log-history, stop: 1s, record_size: 17MiB}]", "load[0].record_size", "16MiB"),
@@ -146,17 +146,17 @@ def _may_be_zero(field: FieldInfo) -> bool:
 #: otherwise give it ``gt=0``, or the type ``IntervalDistribution``.
 ZERO_IS_SAFE = {
     "an instant, an offset or a bound": "age at clock_error jitter length margin normal_runtime offset ramp skew start "
-    "stop until warm warmup window_start guard_inline time_limit held metric_window window batch",
+    "stop until warm warmup window_start guard_inline time_limit for_ metric_window window batch",
     "a cost of work that also sends a message": "accept_cpu apply_cpu block boot_cpu check_cpu commit_cpu "
-    "compile convert cpu_per_message decision decision_cost dispatch_cost judge_cpu kill local message nic "
+    "compile convert cpu_per_message decision decision_cost dispatch_cost evaluate_cpu kill local message nic "
     "offer process_start propose_cpu rack read read_cost read_cpu replay_cpu request_cpu scan seek send_cpu "
     "service sign_cpu socket statement_cpu sync_latency thread_start time times verify_cpu write write_cost write_cpu",
-    "a wait that an event starts, and that does not start itself again": "after announce_after answer_delay avoid "
-    "canary_for cool_down_in cool_down_out delay delay_jitter drain election_spread gap gather grace keepalive "
-    "leave_after linger machine_wait rack_wait rate_delay reclaim_after reload remember_locations settle snapshot_every "
-    "soak worker_idle",
-    "part of a cycle that has a request or a positive interval": "away duration hold lasts lifetime pause pause_for "
-    "replace_after restart_after think",
+    "a wait that an event starts, and that does not start itself again": "after announce_after response_delay avoid "
+    "canary_duration cool_down_in cool_down_out delay delay_jitter drain election_spread gap startup_timeout grace "
+    "keepalive grace_period linger machine_wait rack_wait rate_delay reclaim_after reload location_cache_ttl "
+    "settle snapshot_every soak worker_idle",
+    "part of a cycle that has a request or a positive interval": "abandon_duration duration hold lifetime pause "
+    "pause_for replace_after restart_after think",
 }
 
 

@@ -95,7 +95,7 @@ def test_the_options_of_a_custom_alarm_rule_are_stored(tmp_path: Path) -> None:
         "from feitian_sim.shennong.rules.threshold import ThresholdRule\n"
         "class Mine(ThresholdRule):\n    kind: str = 'mine'\n    limit: int = 1\n"
     )
-    rule = "shennong.rules=[{kind: 'mine.py:Mine', name: mine, figure: disk.busy_ratio, above: 0.5, limit: 7}]"
+    rule = "shennong.rules=[{kind: 'mine.py:Mine', name: mine, metric: disk.busy_ratio, above: 0.5, limit: 7}]"
     source = load_text(DIFFERS.read_text(), tmp_path, overrides=[rule])
     assert from_resolved(source).scenario == source.scenario
 

@@ -75,7 +75,7 @@ def test_only_what_the_cluster_has_is_struck():
 
 
 def test_lost_disks_and_servers_that_stay_down_are_within_the_budget():
-    arena, seen = _cell("{servers_down: 2, lost_instead: 0.5}"), set()
+    arena, seen = _cell("{servers_down: 2, disk_loss_probability: 0.5}"), set()
     for seed in range(150):
         trial = arena.trial(seed)
         lost = {one["target"]["machine"] for one in trial.faults if one["kind"] in _LOSSES or one.get("of") == "journal"}

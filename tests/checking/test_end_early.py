@@ -33,7 +33,7 @@ _QUIET_NS = 450 * _MS
 
 
 def _arena(whole: float) -> Arena:
-    return Arena(load(_NUWA, [f"check.end_early.whole={whole}"]))
+    return Arena(load(_NUWA, [f"check.end_early.full_run_share={whole}"]))
 
 
 def _run(arena: Arena, trial: Trial) -> tuple[Finding, int]:

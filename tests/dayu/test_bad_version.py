@@ -19,11 +19,11 @@ shennong:
   inspect: 5s
   period: 5s
   rules:
-    - {name: errors, kind: threshold, figure: process.failed_answers_ratio, where: pangu.chunkserver, above: 5%}
+    - {name: errors, kind: threshold, metric: process.failed_answers_ratio, where: pangu.chunkserver, above: 5%}
 dayu:
   releases: [{module: pangu, version: '1.1', role: pangu.chunkserver, errors: 50%}]
-  care: {canary_for: 30s, soak: 1s}
-  orders: [{kind: upgrade, at: 5s, versions: {pangu: '1.1'}}]
+  strategy: {canary_duration: 30s, soak: 1s}
+  commands: [{kind: upgrade, at: 5s, versions: {pangu: '1.1'}}]
 load:
   - {kind: read, name: users, read_size: 64KiB, arrival: {kind: poisson, rate: 20/s}}
 """

@@ -31,8 +31,8 @@ dayu:
     - {module: nuwa, version: '1.1', size: 50MB, start: 1s}
     - {module: pangu, version: '1.1', size: 50MB, start: 1s, needs: {nuwa: '1.1'}, parameters: {repair: {per_server: 7}}}
     - {module: pangu, version: '1.2', size: 50MB, start: 1s, healthy_within: 5s, crash_after: 10ms}
-  care: {canary_for: 2s, soak: 1s, batch: 20%, on_alarm: ON_ALARM}
-  patience: 20s
+  strategy: {canary_duration: 2s, soak: 1s, batch: 20%, on_alarm: ON_ALARM}
+  node_timeout: 20s
 MORE
 """
 
@@ -66,7 +66,7 @@ class Run:
 
 
 def _orders(*orders: str) -> str:
-    return "  orders:\n" + "".join(f"    - {order}\n" for order in orders)
+    return "  commands:\n" + "".join(f"    - {order}\n" for order in orders)
 
 
 def _places(facts: Sequence[Any]) -> list[str]:

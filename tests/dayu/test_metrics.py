@@ -20,4 +20,8 @@ def test_a_machine_that_has_not_returned_is_still_away() -> None:
         },
     }  # fmt: skip
     found = measure(METRICS, Tables(lambda kind: facts.get(kind, {}), duration_s=100))
-    assert (found["dayu.away_s.count"], found["dayu.away_s.open"], found["dayu.away_s.max"]) == (2, 1, 51)
+    assert (found["dayu.node_offline_s.count"], found["dayu.node_offline_s.open"], found["dayu.node_offline_s.max"]) == (
+        2,
+        1,
+        51,
+    )

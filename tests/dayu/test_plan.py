@@ -92,20 +92,23 @@ def test_whatever_the_needs_all_modules_come_after_theirs(modules: list[str], pa
 
 
 def test_a_group_that_would_lose_its_majority_is_refused_with_the_numbers():
-    key, text = _refusal(_package("nuwa"), at_once={"nuwa.server": 3})
-    assert key[0] == "care"
+    key, text = _refusal(_package("nuwa"), max_unavailable={"nuwa.server": 3})
+    assert key[0] == "strategy"
     assert "3 of the 5 servers of nuwa.server at once leave 2, and a majority is 3" in text
 
 
 def test_an_outage_can_be_allowed():
-    assert [batch.count for batch in _plan(_package("nuwa"), at_once={"nuwa.server": 3}, allow_outage=True)] == [3, 2]
+    assert [batch.count for batch in _plan(_package("nuwa"), max_unavailable={"nuwa.server": 3}, allow_outage=True)] == [
+        3,
+        2,
+    ]
 
 
 @given(st.integers(3, 9), st.integers(1, 4))
 def test_no_batch_of_a_group_leaves_less_than_a_majority(servers: int, at_once: int):
     role = Role("nuwa.server", MACHINES[:servers], is_group=True)
     try:
-        batches = _plan(_package("nuwa"), roles=(role,), at_once={role.name: at_once})
+        batches = _plan(_package("nuwa"), roles=(role,), max_unavailable={role.name: at_once})
     except PlanRefused:
         assert 2 * (servers - at_once) <= servers
     else:
@@ -153,9 +156,9 @@ def test_what_is_not_in_the_database_is_refused():
 
 
 def test_a_release_without_a_way_back_needs_an_operator():
-    key, text = _refusal(_package("nuwa", way_back=False))
+    key, text = _refusal(_package("nuwa", can_roll_back=False))
     assert (key, "nuwa 1.1 has no way back" in text) == (("releases", "nuwa"), True)
-    assert _plan(_package("nuwa", way_back=False), on_alarm="pause")
+    assert _plan(_package("nuwa", can_roll_back=False), on_alarm="pause")
 
 
 def test_a_bare_platform_gets_each_role_at_once():

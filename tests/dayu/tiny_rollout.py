@@ -10,8 +10,8 @@ duration: 1m
 cluster: {racks: 1, machines_per_rack: 3, machine: {disks: 1}, clients: {machines: 1}}
 dayu:
   releases: [{module: kuafu, version: '1.1'}]
-  care: {canary_for: 5s, soak: 2s, batch: 100%}
-  orders: [{kind: upgrade, at: 5s, versions: {kuafu: '1.1'}}]
+  strategy: {canary_duration: 5s, soak: 2s, batch: 100%}
+  commands: [{kind: upgrade, at: 5s, versions: {kuafu: '1.1'}}]
 """
 
 

@@ -15,7 +15,7 @@ TEXT = """\
 name: series
 duration: 1s
 cluster: {racks: 1, machines_per_rack: 1}
-shennong: {rules: [{name: busy, kind: threshold, figure: machine.cpu_busy_ratio, above: 80%, held: 1m}]}
+shennong: {rules: [{name: busy, kind: threshold, metric: machine.cpu_busy_ratio, above: 80%, for: 1m}]}
 """
 #: Minutes 0 to 9; the alarm fires a minute after the ratio has passed its limit: at 3 and 4, at 7, 8 and 9.
 VALUES = (0.1, 0.2, 0.9, 0.9, 0.9, 0.8, 0.9, 0.9, 0.9, 0.9)

@@ -76,7 +76,9 @@ def test_a_pause_lasts_until_the_end_of_the_run_and_then_the_rollout_can_go_on(s
 
 
 def test_a_scenario_may_have_the_first_answers(source: Source):
-    source.file.write_text(TEXT.replace("  care:", "  ask: true\n  answers: [go]\n  care:"), encoding="utf-8")
+    source.file.write_text(
+        TEXT.replace("  strategy:", "  manual_approval: true\n  answers: [go]\n  strategy:"), encoding="utf-8"
+    )
     found = apply(source, (), None, None, ask=False)
     assert found.kept.answers == ("go",)
     assert found.kept.gate is not None
@@ -101,7 +103,9 @@ def test_a_rollback_after_the_end_is_a_new_order(source: Source):
 
 
 def test_a_version_without_a_way_back_is_not_rolled_back(source: Source):
-    text = TEXT.replace("'1.1'}]", "'1.1', way_back: false}]", 1).replace("care: {", "care: {on_alarm: stop, ")
+    text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
+        "strategy: {", "strategy: {on_alarm: stop, "
+    )
     source.file.write_text(text, encoding="utf-8")
     step(source)
     with pytest.raises(EnvironmentRefusal, match=r"kuafu 1\.1 has no way back: answer go, pause or stop"):

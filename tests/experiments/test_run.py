@@ -165,10 +165,10 @@ def test_what_is_drawn_is_listed_and_its_paths_are_the_final_ones(queue: Path, t
 
 def test_a_twin_runs_without_the_faults_and_is_no_run_of_its_own(queue: Path, tmp_path: Path) -> None:
     crash = "faults=[{kind: machine-crash, at: 5s, duration: 5s, target: {machine: r1/m0}}]"
-    done = run(queue, _options(tmp_path, overrides=(crash, "expect=[]"), twin=True))
+    done = run(queue, _options(tmp_path, overrides=(crash, "expect=[]"), baseline=True))
     facts = [path.parent for path in done.directory.rglob("hardware.machine_crashed.parquet")]
     assert [path.parent.parent.name for path in facts] == ["base"]
-    assert (done.directory / "runs" / "twin" / "run=0000" / "DONE").exists()
+    assert (done.directory / "runs" / "baseline" / "run=0000" / "DONE").exists()
     assert Results(done.directory).runs == 1
 
 

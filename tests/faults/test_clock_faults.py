@@ -80,7 +80,7 @@ def test_a_frozen_clock_jumps_or_goes_on_when_the_last_freeze_ends() -> None:
     clocks = Clocks({"kind": "clock-freeze", "duration": "2s"}, {"kind": "clock-freeze", "at": "2s", "duration": "3s"})
     assert clocks.errors_ns(4 * SECOND) == (-3 * SECOND, -3 * SECOND)
     assert clocks.errors_ns(6 * SECOND) == (0, 0)
-    clocks = Clocks({"kind": "clock-freeze", "duration": "2s", "then": "goes-on", "which": "monotonic"})
+    clocks = Clocks({"kind": "clock-freeze", "duration": "2s", "then": "resumes", "which": "monotonic"})
     assert clocks.errors_ns(2 * SECOND) == (0, -SECOND)
     assert clocks.errors_ns(6 * SECOND) == (0, -2 * SECOND)
 
@@ -96,7 +96,7 @@ def test_a_frozen_clock_jumps_or_goes_on_when_the_last_freeze_ends() -> None:
         ({"kind": "clock-drift", "ppm": 5, "which": "sundial"}, "'wall', 'monotonic' or 'both'"),
         ({"kind": "clock-strobe", "by": "1s", "interval": "1ms"}, "duration"),
         ({"kind": "clock-strobe", "by": "1s", "interval": "0ms", "duration": "1s"}, "interval"),
-        ({"kind": "clock-freeze", "then": "leaps"}, "'jumps' or 'goes-on'"),
+        ({"kind": "clock-freeze", "then": "leaps"}, "'jumps' or 'resumes'"),
         ({"kind": "clock-freeze", "every": "1s"}, "exactly one of"),
     ],
 )

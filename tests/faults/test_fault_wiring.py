@@ -135,7 +135,7 @@ def test_a_failed_disk_is_replaced_empty_and_a_second_strike_is_absorbed() -> No
     assert (disk.failed, disk.used_bytes) == (False, 0)
     measured = bench.metrics()
     assert measured["faults.injected_count"] == 2
-    assert measured["faults.absorbed_count"] == 1
+    assert measured["faults.no_effect_count"] == 1
     assert bench.tables.columns("faults.absorbed")["why"].tolist() == ["the disk had failed already"]
 
 
@@ -157,7 +157,7 @@ def test_rot_strikes_what_is_stored_and_nothing_else() -> None:
     full.allocate(1000)
     bench.run()
     assert bench.struck() == [(10.0, "r0/m0/d0"), (20.0, "r0/m0/d0")]
-    assert bench.metrics()["faults.absorbed_count"] == 2
+    assert bench.metrics()["faults.no_effect_count"] == 2
     assert bench.tables.columns("hardware.disk_damaged")["what"].tolist() == ["replica at True"] * 2
 
 
@@ -218,10 +218,10 @@ def test_every_row_of_a_trace_is_accounted_for(tmp_path: Path) -> None:
     measured = bench.metrics()
     assert measured["faults.trace_rows_count"] == 4
     assert (
-        measured["faults.trace_kept_count"] == 3 == measured["faults.injected_count"] + measured["faults.absorbed_count"]
+        measured["faults.trace_kept_count"] == 3 == measured["faults.injected_count"] + measured["faults.no_effect_count"]
     )
     assert measured["faults.trace_dropped_count"] == 1
-    assert measured["faults.trace_absorbed_count"] == 1
+    assert measured["faults.trace_no_effect_count"] == 1
     assert bench.tables.columns("faults.trace_dropped")["why"].tolist() == ["after the end of the run"]
 
 

@@ -81,7 +81,7 @@ def test_a_power_domain_fails_whole():
 
 
 def test_a_share_of_the_machines_does_not_return_with_the_power_and_is_replaced():
-    fault = {"kind": "rack-power-loss", "at": "1h", "duration": "1h", "not_returning": "10%", "target": RACKS}
+    fault = {"kind": "rack-power-loss", "at": "1h", "duration": "1h", "machine_loss_probability": "10%", "target": RACKS}
     datacenter, _ = simulated(fault, 3 * HOUR, racks=20, per_rack=50)
     away = [machine for machine in datacenter.machines if not machine.up]
     assert is_about(len(away), 100)

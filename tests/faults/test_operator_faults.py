@@ -111,7 +111,14 @@ def test_two_strips_on_one_machine_return_it_with_the_later() -> None:
 
 
 def test_a_brownout_slows_all_and_darkens_a_share_for_a_while() -> None:
-    sag = {"kind": "cluster-brownout", "at": "1s", "duration": "5s", "factor": 3, "dark": 0.5, "dark_for": "2s"}
+    sag = {
+        "kind": "cluster-brownout",
+        "at": "1s",
+        "duration": "5s",
+        "factor": 3,
+        "power_loss_probability": 0.5,
+        "power_loss_duration": "2s",
+    }
     dark = 0
     for seed in range(40):
         bench = Bench(sag, seed=seed).until(2)
@@ -127,7 +134,13 @@ def test_a_brownout_slows_all_and_darkens_a_share_for_a_while() -> None:
 
 
 def test_a_brownout_that_ends_before_its_dark_machines_are_back_brings_them_back() -> None:
-    sag = {"kind": "cluster-brownout", "at": "1s", "duration": "1s", "dark": 1.0, "dark_for": "9s"}
+    sag = {
+        "kind": "cluster-brownout",
+        "at": "1s",
+        "duration": "1s",
+        "power_loss_probability": 1.0,
+        "power_loss_duration": "9s",
+    }
     bench = Bench(sag)
     assert not bench.until(1.9).first.machine.up
     assert bench.until(2.1).first.machine.up

@@ -13,7 +13,7 @@ from tests.faults.process_bench import FAULT, ROLE, Bench, one
 
 
 def leak(speed: str = "1GiB/s", **more: Any) -> dict[str, Any]:
-    return {"kind": "memory-leak", "at": "10s", "leaks": speed, "target": one(), **more}
+    return {"kind": "memory-leak", "at": "10s", "leak_rate": speed, "target": one(), **more}
 
 
 def runaway(**more: Any) -> dict[str, Any]:

@@ -206,7 +206,7 @@ def test_a_unit_that_fits_no_machine_ends_its_application():
 
 
 def test_a_machine_that_several_applications_marked_is_disabled_and_tried_again():
-    cell = Cell(fuxi="{schedule: {adjust_every: 20s}, disable: {marks: 2, back_after: 60s, share: 0.1}}")
+    cell = Cell(fuxi="{schedule: {adjust_every: 20s}, disable: {blacklist_votes: 2, reenable_after: 60s, share: 0.1}}")
     for name in "abc":
         cell.submit(name, Sweep(pieces=300, workers=10, piece_ns=5 * 10**9))
     cell.run(30)
@@ -257,7 +257,7 @@ def test_machines_that_download_at_once_share_all_servers_of_a_package():
 
 def test_an_overloaded_master_comes_out_of_it():
     """Forty ask at once for what takes 1 s each, and again every 6 s: a master that did all of it would never be done."""
-    cell = Cell(fuxi="{decision: 1s, decisions_at_once: 1}", cores=16)
+    cell = Cell(fuxi="{decision: 1s, concurrent_decisions: 1}", cores=16)
     took = []
     cell.sim.facts.subscribe(Decided, lambda now, item: took.append(item.latency_ns))
     for number in range(40):

@@ -74,7 +74,7 @@ def test_a_closed_load_keeps_so_many_jobs_running(tmp_path: Path) -> None:
     measured = bench.run(95)
     assert bench.cell.most_running == 5
     assert measured["fuxi.jobs_running_count"] == 5
-    assert measured["fuxi.jobs_begun_count"] == 5 * 10
+    assert measured["fuxi.jobs_offered_count"] == 5 * 10
     assert measured["fuxi.jobs_unaccounted_count"] == measured["fuxi.jobs_lost_count"] == 0
     assert bench.load.check() == []
 
@@ -83,7 +83,7 @@ def test_the_jobs_of_a_closed_load_begin_evenly_over_the_ramp(tmp_path: Path) ->
     """Five in ten seconds; one that begins after ``stop`` does not."""
     seconds = (0.5, 2.5, 4.5, 6.5, 20)
     benches = [Bench(tmp_path, jobs(clients=5, ramp="10s", stop="7s"), takes_s=None) for _ in seconds]
-    begun = [bench.run(end)["fuxi.jobs_begun_count"] for bench, end in zip(benches, seconds, strict=True)]
+    begun = [bench.run(end)["fuxi.jobs_offered_count"] for bench, end in zip(benches, seconds, strict=True)]
     assert begun == [1, 2, 3, 4, 4]
 
 
@@ -91,12 +91,12 @@ def test_an_open_load_submits_at_its_rate_whatever_runs(tmp_path: Path) -> None:
     """A hundred in a hundred seconds, though none ends."""
     bench = Bench(tmp_path, jobs(arrival={"kind": "constant", "rate": "1/s"}, limit=80), takes_s=None)
     measured = bench.run(100)
-    assert (measured["fuxi.jobs_begun_count"], measured["fuxi.jobs_running_count"]) == (80, 80)
+    assert (measured["fuxi.jobs_offered_count"], measured["fuxi.jobs_running_count"]) == (80, 80)
 
 
 def test_jobs_have_names_users_and_groups_of_their_own(tmp_path: Path) -> None:
     """In turn, each in the name of its user."""
-    bench = Bench(tmp_path, jobs(clients=1, order="in-turn", limit=4))
+    bench = Bench(tmp_path, jobs(clients=1, order="round-robin", limit=4))
     bench.run(60)
     assert [(user, group, plan.name) for _, user, group, plan in bench.cell.submitted] == [
         ("ann", "", "mix.w-0"),
@@ -121,7 +121,7 @@ def test_a_job_does_not_change_with_those_before_it(tmp_path: Path) -> None:
     plain = {"name": "etl", "tasks": {"scan": {"instances": 3}}}
     times: list[Any] = []
     for other, clients in ((drawn, 1), (plain, 4)):
-        bench = Bench(tmp_path, jobs(jobs=[drawn, other], order="in-turn", clients=clients, limit=4))
+        bench = Bench(tmp_path, jobs(jobs=[drawn, other], order="round-robin", clients=clients, limit=4))
         bench.run(60)
         times.append([plan.tasks[0].time_ns for *_, plan in bench.cell.submitted][::2])
     assert times[0] == times[1]
@@ -132,7 +132,7 @@ def test_refused_and_failed_jobs_are_accounted_for(tmp_path: Path) -> None:
     """A refused job makes room for another; the account adds up."""
     bench = Bench(
         tmp_path,
-        jobs(clients=2, order="in-turn", limit=9),
+        jobs(clients=2, order="round-robin", limit=9),
         refuses=lambda plan: plan.user == "bob",
         fails=lambda plan: plan.name == "mix.w-0",
     )
@@ -215,7 +215,7 @@ def test_a_bad_trace_stops_the_run_or_is_dropped_and_counted(tmp_path: Path) -> 
         Bench(tmp_path, trace(tmp_path, bad))
     bench = Bench(tmp_path, trace(tmp_path, bad, on_bad_row="drop"))
     measured = bench.run(60)
-    assert (measured["fuxi.trace_dropped_count"], measured["fuxi.jobs_begun_count"]) == (2, 1)
+    assert (measured["fuxi.trace_dropped_count"], measured["fuxi.jobs_offered_count"]) == (2, 1)
 
 
 def test_a_trace_without_any_job_for_these_machines_is_refused(tmp_path: Path) -> None:
@@ -257,7 +257,7 @@ def test_jobs_that_arrive_after_the_end_are_counted_as_dropped(tmp_path: Path) -
     """They are not replayed."""
     measured = Bench(tmp_path, trace(tmp_path), duration_ns=20 * SECOND).run(20)
     assert (measured["fuxi.trace_kept_count"], measured["fuxi.trace_dropped_count"]) == (2, 2)
-    assert measured["fuxi.trace_jobs_count"] == measured["fuxi.jobs_begun_count"] == 1
+    assert measured["fuxi.trace_jobs_count"] == measured["fuxi.jobs_offered_count"] == 1
 
 
 def test_a_trace_whose_jobs_all_arrive_after_the_end_is_refused(tmp_path: Path) -> None:

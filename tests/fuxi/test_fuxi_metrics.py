@@ -122,7 +122,7 @@ def test_a_quota_falls_short_of_what_is_both_guaranteed_and_wanted(measured: dic
 def test_decisions_have_a_mean_over_requests(measured: dict[str, float]) -> None:
     """Not a mean of means."""
     assert measured["fuxi.decision_s"] == pytest.approx(0.003)
-    assert measured["fuxi.decision_longest_s"] == 0.006
+    assert measured["fuxi.decision_max_s"] == 0.006
     assert measured["fuxi.decisions_per_s"] == 0.01
 
 

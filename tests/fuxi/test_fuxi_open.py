@@ -92,8 +92,8 @@ def test_requests_that_a_fuxi_master_never_came_to_are_no_fast_decisions() -> No
     assert found["fuxi.decisions_expired_count"] == 1
     found = measured(decisions=decisions, unfinished=queued)
     assert found["fuxi.decision_s"] == pytest.approx(40.02 / 4)
-    assert most(found["fuxi.decision_longest_s"]) == math.inf
-    assert found["fuxi.decision_longest_s"] == 30
+    assert most(found["fuxi.decision_max_s"]) == math.inf
+    assert found["fuxi.decision_max_s"] == 30
 
 
 def test_a_group_that_is_short_at_the_end_may_wait_for_longer() -> None:

@@ -22,9 +22,9 @@ def test_every_job_of_the_real_half_hour_is_accounted_for(data_dir: Path, scenar
     assert done.ok
     assert metrics["fuxi.trace_rows_count"] == known["tasks"]
     assert metrics["fuxi.trace_rows_count"] == metrics["fuxi.trace_kept_count"] + metrics["fuxi.trace_dropped_count"]
-    assert metrics["fuxi.jobs_begun_count"] == metrics["fuxi.trace_jobs_count"] > 100
+    assert metrics["fuxi.jobs_offered_count"] == metrics["fuxi.trace_jobs_count"] > 100
     ended = metrics["fuxi.jobs_finished_count"] + metrics["fuxi.jobs_failed_count"]
-    assert metrics["fuxi.jobs_begun_count"] == ended + metrics["fuxi.jobs_running_count"]
+    assert metrics["fuxi.jobs_offered_count"] == ended + metrics["fuxi.jobs_running_count"]
 
 
 def test_nothing_that_runs_is_begun_again_because_the_fuxi_master_dies(scenarios: Path, tmp_path: Path) -> None:

@@ -18,7 +18,7 @@ def sampled(cell: Cell) -> tuple[float, float, float]:
 
 def test_what_is_free_and_waits_for_the_fuxi_master_is_planned_for_nobody():
     """All eight machines say that they have room; the FuxiMaster takes 400 ms for each, one after the other."""
-    cell = Cell(fuxi="{offer: 400ms, decisions_at_once: 1, application_master: {cores: 1}}", racks=2, machines=4)
+    cell = Cell(fuxi="{offer: 400ms, concurrent_decisions: 1, application_master: {cores: 1}}", racks=2, machines=4)
     cell.submit("a", Sweep(pieces=30, workers=30))
     cell.run(4)
     assert sampled(cell) == (31, 31, 31)

@@ -13,7 +13,7 @@ name: usage
 duration: 60s
 sample_every: 20ms
 cluster: {racks: 4, machines_per_rack: 2, machine: {cores: 4}}
-fuxi: {offer: 100ms, decision: 50ms, decisions_at_once: 1, heartbeat: {every: 1s, timeout: 5s}}
+fuxi: {offer: 100ms, decision: 50ms, concurrent_decisions: 1, heartbeat: {every: 1s, timeout: 5s}}
 load:
   - kind: fuxi-jobs
     clients: 5

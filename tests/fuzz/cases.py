@@ -222,7 +222,7 @@ def settled(case: Case) -> Case:
 
 
 def _is_beyond_assumptions(fault: Node) -> bool:
-    return fault["kind"].startswith(_BEYOND_ASSUMPTIONS) or "not_returning" in fault
+    return fault["kind"].startswith(_BEYOND_ASSUMPTIONS) or "machine_loss_probability" in fault
 
 
 def _blamed(problem: Problem, paths: list[KeyPath]) -> list[KeyPath]:
@@ -316,8 +316,8 @@ def _add_sections(values: Values, scenario: Node, wanted: list[str], load_kinds:
         module = values.pick([name for name in _SUBSYSTEMS if name in scenario and _SUBSYSTEMS[name].roles])
         scenario["dayu"] |= {
             "releases": [{"module": module, "version": "1.1", "size": "4MiB", "start": "100ms"}],
-            "care": {"canary_for": "1s", "soak": "100ms"},
-            "orders": [{"kind": "upgrade", "at": values.time(0.1, 0.4), "versions": {module: "1.1"}}],
+            "strategy": {"canary_duration": "1s", "soak": "100ms"},
+            "commands": [{"kind": "upgrade", "at": values.time(0.1, 0.4), "versions": {module: "1.1"}}],
         }
 
 
@@ -332,9 +332,9 @@ def _add_references(values: Values, scenario: Node) -> None:
     values.references = {
         **dict.fromkeys(("machine", "machines", "peer", "by", "sample_machines", "groups", "source", "target"), machines),
         **dict.fromkeys(("role", "among"), ["pangu.chunkserver"] if is_batched else [*roles, "kuafu.proxy"]),
-        **dict.fromkeys(("figure", "figures"), tuple(FIGURES)),
+        **dict.fromkeys(("metric", "metrics"), tuple(FIGURES)),
         **dict.fromkeys(("flavour", "flavours.*"), ("small", "large")),
-        **dict.fromkeys(("version", "understands"), ("1.0", "1.1")),
+        **dict.fromkeys(("version", "compatible_with"), ("1.0", "1.1")),
         "leader": [] if is_batched else leaders,
         "rack": racks,
         "database": ("bank",),
@@ -404,7 +404,7 @@ def _operation(values: Values, kind: str) -> Node:
 def _slots(values: Values, scenario: Node) -> list[list[tuple[KeyPath, Node]]]:
     """The keys that options can set, grouped by section, so that large sections do not crowd out the others."""
     properties = schema()["properties"]
-    groups = [[((key,), properties[key]) for key in ("warmup", "warmup_rule", "sample_every", "twin")]]
+    groups = [[((key,), properties[key]) for key in ("warmup", "warmup_rule", "sample_every", "baseline")]]
     for key in dict.fromkeys((*scenario, "kuafu")):
         # The check section is the oracle, and a target is drawn as a whole.
         found = [] if key == "check" else list(values.slots(properties[key], scenario.get(key), (key,)))

@@ -29,7 +29,7 @@ def datacenter(sim: Simulation, disk: DiskConfig = DISK, **sharing: Any) -> Data
         "machines_per_rack": 3,
         "machine": {"disks": 2, "disk": disk, "nic": "1Gbit/s"},
         "network": {"kind": "tree", "latency": {"nic": "0s", "jitter": "0s"}},
-        "sharing": {"disk_piece": "1MB", **sharing},
+        "sharing": {"disk_quantum": "1MB", **sharing},
     }
     return DataCenter(sim, ClusterConfig.model_validate(config))
 

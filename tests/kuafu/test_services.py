@@ -127,7 +127,7 @@ def test_k2_texts_and_maps_of_texts_travel_and_weigh_what_they_are() -> None:
 
 
 def test_a_message_above_the_limit_is_refused_at_its_sender() -> None:
-    bench = Bench(largest="1MiB", bulk_above="256KiB")
+    bench = Bench(max_message_size="1MiB", bulk_above="256KiB")
     server, caller = bench.echo("r0/m0"), bench.process("r1/m0", 9000)
     bench.call(caller, server.address, Echo(1, (1 << 20) + 1))
     bench.call(caller, server.address, Echo(2, 1 << 20))

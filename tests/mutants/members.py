@@ -71,10 +71,10 @@ def _epoch_without_its_proposer(patch: Patch, hit: Hit) -> None:
 
 
 MUTANTS: tuple[Mutant, ...] = (
-    _m("OWN-29", "a member leaves no-ops out when it applies", "generic", ("NW4",), _noops_left_out, _THREE, "duels"),
+    _m("OWN-29", "a member leaves no-ops out when it applies", "generic", ("NW4",), _noops_left_out, _THREE, "leader-conflicts"),
     _m("OWN-35", "leaders lay their office down after 150 ms", "generic", ("NW15a",), _short_terms, _THREE),
     _m("OWN-37", "an acceptor keeps what it has refused", "generic Paxos error", ("NW2a",), _refused_and_kept, _THREE,
-       "duels"),
+       "leader-conflicts"),
     _m("OWN-38", "a leader's epoch is its round, which another's may be as well", "generic Paxos error", ("NW3",),
-       _epoch_without_its_proposer, _THREE, "duels"),
+       _epoch_without_its_proposer, _THREE, "leader-conflicts"),
 )  # fmt: skip

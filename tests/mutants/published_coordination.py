@@ -150,7 +150,7 @@ def _renewal_is_tried_once(patch: Patch, hit: Hit) -> None:
 
 MUTANTS = (
     _m("PB-01", "a new leader answers reads before an entry of its own is chosen", "etcd #7331",
-       ("NW7", "NW6b", "NW6a", "NW6"), _reads_before_the_first_commit, "scenarios/check/leases.yaml", "duels"),
+       ("NW7", "NW6b", "NW6a", "NW6"), _reads_before_the_first_commit, "scenarios/check/leases.yaml", "leader-conflicts"),
     _m("PB-02", "a member cuts its log at a damaged record, and votes on", "nats-server #7587",
        ("NW2R", "NW2"), _damage_is_a_torn_tail),
     _m("PB-03", "the end of a session deletes a file that another has made anew", "datenlord/etcd-client #52",

@@ -53,7 +53,7 @@ MUTANTS = (
     _m(304, "a job waits for ever for the workers of a lost machine", "FX11", "fuxi",
        JobMaster.lost, "in self.pool.on(machine):", "in ():"),
     _m(305, "a disabled machine is never tried again", "FX10L", "disabled",
-       Disabling._stays, "now_ns - machine.disabled_ns < self._config.back_after", "True"),
+       Disabling._stays, "now_ns - machine.disabled_ns < self._config.reenable_after", "True"),
     # Drains
     _m(306, "a drain forgets the replicas whose move has failed", "OP1", "drains",
        Drains.begin_round, "drain.round = deque(conditions.chunks.tolist())",

@@ -28,8 +28,8 @@ def _members(cell: NuwaCell) -> list[str]:
     return [cell.servers[number].machine.name for number, _ in cell.leader.servers] if cell.leader else []
 
 
-_GROW = "orders: [{kind: add, at: 1s, machine: r3/m0}, {kind: add, at: 1s, machine: r4/m0}]"
-_SHRINK = "orders: [{kind: remove, at: 1s, machine: r0/m0}, {kind: remove, at: 1s, machine: r4/m0}]"
+_GROW = "commands: [{kind: add, at: 1s, machine: r3/m0}, {kind: add, at: 1s, machine: r4/m0}]"
+_SHRINK = "commands: [{kind: remove, at: 1s, machine: r0/m0}, {kind: remove, at: 1s, machine: r4/m0}]"
 _TWO_CRASH = "[{kind: machine-crash, at: 4s, target: {machine: [r1/m0, r2/m0], mode: all}}]"
 
 
@@ -45,7 +45,7 @@ def test_a_cell_that_has_shrunk_to_three_works_with_two() -> None:
 
 
 def test_the_only_server_is_replaced() -> None:
-    cell = _run("servers: 1, orders: [{kind: replace, at: 1s, machine: r0/m0, by: r5/m0}]")
+    cell = _run("servers: 1, commands: [{kind: replace, at: 1s, machine: r0/m0, by: r5/m0}]")
     assert _members(cell) == ["r5/m0"]
     assert not cell.servers[0].alive
 
@@ -60,7 +60,7 @@ def test_servers_that_lose_their_disks_are_replaced_and_so_are_their_successors(
 
 
 def test_a_newcomer_that_is_lost_while_it_joins_is_replaced() -> None:
-    nuwa = "servers: 3, replace_lost_every: 700ms, orders: [{kind: replace, at: 1s, machine: r0/m0, by: r3/m0}]"
+    nuwa = "servers: 3, replace_lost_every: 700ms, commands: [{kind: replace, at: 1s, machine: r0/m0, by: r3/m0}]"
     cell = _run(nuwa, "[{kind: disk-fail, at: 500ms, target: {machine: r3/m0}}]")
     assert _members(cell) == ["r1/m0", "r2/m0", "r4/m0"]
 
@@ -68,10 +68,10 @@ def test_a_newcomer_that_is_lost_while_it_joins_is_replaced() -> None:
 @pytest.mark.parametrize(
     ("nuwa", "said"),
     [
-        ("servers: 3, orders: [{kind: remove, at: 1s, machine: r5/m0}]", "name one of r0/m0, r1/m0, r2/m0"),
-        ("servers: 3, orders: [{kind: add, at: 1s, machine: r1/m0}]", "that never had a server 'r1/m0'"),
-        ("servers: 3, orders: [{kind: replace, at: 1s, machine: r1/m0}]", "add by: r3/m0"),
-        ("servers: 1, orders: [{kind: remove, at: 1s, machine: r0/m0}]", "the last server cannot be removed"),
+        ("servers: 3, commands: [{kind: remove, at: 1s, machine: r5/m0}]", "name one of r0/m0, r1/m0, r2/m0"),
+        ("servers: 3, commands: [{kind: add, at: 1s, machine: r1/m0}]", "that never had a server 'r1/m0'"),
+        ("servers: 3, commands: [{kind: replace, at: 1s, machine: r1/m0}]", "add by: r3/m0"),
+        ("servers: 1, commands: [{kind: remove, at: 1s, machine: r0/m0}]", "the last server cannot be removed"),
         ("servers: 7, replace_lost_every: 1s", "no machine is left for a new server"),
         (f"servers: 5, {_SHRINK}", "= 2 of 3 members of nuwa.server cannot be survived"),
     ],

@@ -25,9 +25,9 @@ def test_writes_that_end_with_the_majority_pause_until_the_end() -> None:
     assert outcome.found == pytest.approx(60, abs=1)
     # The log has no leader either, the authority has lost its office, and nobody can declare its session over.
     assert ran.metrics["replog.leaderless_s.max"] == pytest.approx(60, abs=1)
-    assert ran.metrics["nuwa.office_vacant_s.open"] == 1
+    assert ran.metrics["nuwa.service_leaderless_s.open"] == 1
     assert ran.metrics["nuwa.session_expiry_s.open"] >= 4
-    assert ran.metrics["faults.lasting_count"] == 2
+    assert ran.metrics["faults.active_at_end_count"] == 2
 
 
 def operations(*rows: tuple[str, float, float, str]) -> Table:

@@ -48,7 +48,7 @@ def both(pangu: dict[str, Any], **more: Any) -> list[Ran]:
 
 COUNTS = (
     "replicas_repaired_count", "repaired_bytes", "replicas_affected_count", "servers_dead_count", "chunks_lost",
-    "chunks_short_count", "replicas_unaccounted_count", "corruptions_found_count", "detection_s.max",
+    "under_replicated_chunks_count", "replicas_unaccounted_count", "corruptions_found_count", "detection_s.max",
 )  # fmt: skip
 TIMES = (
     "chunk_repair_after_detection_s.mean",
@@ -63,7 +63,7 @@ TIMES = (
     ("pangu", "more"),
     [
         ({}, {}),
-        ({"placement": "cell", "repair": {"delay": "2m", "order": "first-come"}}, {}),
+        ({"placement": "cell", "repair": {"delay": "2m", "order": "fifo"}}, {}),
         ({"placement": "random"}, {"faults": [{**LOSS, "target": {"machine": ["r4/m5", "r7/m8"], "mode": "all"}}]}),
         ({"placement": "rack-spread", "dataset": {**VARIED, "bytes": "5TB"}}, {"cluster": MIXED}),
         ({"redundancy": "rs-4-2", "placement": "rack-spread"}, {}),
@@ -205,7 +205,7 @@ def two_disks(repair: dict[str, Any]) -> tuple[Any, Any, int]:
 def test_last_copies_go_first_unless_the_order_is_first_come():
     missing, _, on_both = two_disks({})
     assert np.flatnonzero(missing == 2).tolist() == list(range(on_both))
-    assert np.flatnonzero(two_disks({"order": "first-come"})[0] == 2).max() > 2 * on_both
+    assert np.flatnonzero(two_disks({"order": "fifo"})[0] == 2).max() > 2 * on_both
 
 
 def test_a_delay_holds_all_but_last_copies():
@@ -238,7 +238,7 @@ STORM = [
     {"kind": "machine-crash", "rate": "0.5/day", "duration": {"kind": "exponential", "mean": "1h"}, "target": ALL},
     {"kind": "machine-loss", "rate": "0.01/day", "replace_after": "1d", "target": ALL},
     {"kind": "switch-loss", "rate": "0.05/day", "duration": "2h", "target": RACKS},
-    {"kind": "rack-power-loss", "at": "6d", "duration": "1h", "not_returning": "30%", "target": RACKS},
+    {"kind": "rack-power-loss", "at": "6d", "duration": "1h", "machine_loss_probability": "30%", "target": RACKS},
     {"kind": "disk-hang", "rate": "0.05/day", "duration": "3h", "target": ALL},
 ]
 CHANGES = [
@@ -314,7 +314,7 @@ def test_repairs_that_cannot_end_are_told_as_open():
     metrics = (
         build(loaded({"dataset": {"bytes": "1GiB"}}, cluster=cluster, faults=[fault], duration="1year")).run().metrics
     )
-    assert metrics["pangu.chunk_repair_after_detection_s.open"] == metrics["pangu.chunks_short_count"] == 16
+    assert metrics["pangu.chunk_repair_after_detection_s.open"] == metrics["pangu.under_replicated_chunks_count"] == 16
     assert metrics["pangu.chunk_repair_after_detection_s.max"] > 365 * DAY / 1e9
 
 

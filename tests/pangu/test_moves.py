@@ -314,7 +314,7 @@ def test_p6_a_new_master_goes_on_with_a_drain_and_waits_for_nobody_who_is_not_th
 
 
 def test_p6_readers_who_remember_a_decommissioned_machine_do_not_wait_for_it():
-    bench = CellBench(dataset={"bytes": "5GB", "file_size": "64MiB"}, client={"remember_locations": "60s"})
+    bench = CellBench(dataset={"bytes": "5GB", "file_size": "64MiB"}, client={"location_cache_ttl": "60s"})
     client = bench.client("r1/m0")
     bench.order(60, "r1/m1", "decommission")
     paths = [bench.cell.dataset_path(number) for number in range(bench.cell.dataset_paths())]

@@ -99,7 +99,7 @@ def served_s(scenario: Scenario, *, classes: bool) -> dict[str, Floats]:
     is_read = (draws.uniform(size=COUNT) < reads_per_s / (reads_per_s + syncs_per_s)).tolist()
     coming = deque((at_s, "read" if read else "sync") for at_s, read in zip(times, is_read, strict=True))
 
-    piece_s = sharing.disk_piece * byte_s
+    piece_s = sharing.disk_quantum * byte_s
     share = sharing.background / sharing.online
     now_s = owed_s = 0.0
     # Small requests: what they are, and when each was made that is served with it. With classes they go first.

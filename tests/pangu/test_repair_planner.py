@@ -45,7 +45,7 @@ def test_p3_the_chunk_with_fewest_copies_goes_first():
 
 
 def test_first_come_is_first_served_when_asked_for():
-    made = planner([(0, 2), (0,), (2, 4), (4,)], per_server=9, order="first-come")
+    made = planner([(0, 2), (0,), (2, 4), (4,)], per_server=9, order="fifo")
     made.add([0, 1, 2, 3], 0)
     assert [clone.chunk for clone in started(made)] == [0, 1, 2, 3]
 

@@ -37,7 +37,7 @@ expect:
   - pangu.restore_after_detection_s < 20m
   - pangu.chunk_repair_after_detection_s.max < 20m
   - pangu.chunk_repair_after_detection_s.p50 < 20m
-  - pangu.chunks_short_count == 0
+  - pangu.under_replicated_chunks_count == 0
 """
 
 
@@ -47,7 +47,7 @@ def test_a_cell_that_can_never_heal_is_not_restored():
     # The rack went at 2 min and was noticed a minute later.
     assert isinstance(metrics["pangu.restore_after_detection_s"], AtLeast)
     assert 11.9 * 60 < metrics["pangu.restore_after_detection_s"] < 12.1 * 60
-    short = metrics["pangu.chunks_short_count"]
+    short = metrics["pangu.under_replicated_chunks_count"]
     assert short == metrics["pangu.replicas_missing_count"] > 10
     assert metrics["pangu.chunk_repair_after_detection_s.open"] == short
     assert metrics["pangu.chunk_repair_after_detection_s.max"] > 11.8 * 60

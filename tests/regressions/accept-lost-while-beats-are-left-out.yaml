@@ -14,7 +14,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 70ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms, retry: 60ms}
 zhongkui: {servers: 1}
 load:

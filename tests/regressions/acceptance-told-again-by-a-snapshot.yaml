@@ -13,7 +13,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 20ms
-  longest_retry: 100ms
+  backoff_max: 100ms
   log: {heartbeat: 40ms, election_timeout: 300ms, election_spread: 40ms, lease: 300ms, retry: 40ms, snapshot_every: 4, window: 1}
 load:
 - kind: nuwa-history
@@ -29,7 +29,7 @@ load:
   - {client: 0, at: 1207215529ns, op: put, key: f0, argument: '0.36'}
   - {client: 4, at: 1219549158ns, op: put, key: f0, argument: '4.30'}
 check:
-  profile: duels
+  profile: leader-conflicts
   faults_until: 1500ms
   converge: 2500ms
   budget: {servers_down: 1, disks_lost: 0}

@@ -14,7 +14,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 70ms, election_timeout: 150ms, election_spread: 10ms, lease: 150ms, retry: 60ms, snapshot_every: 4, window: 1, 
       batch_commands: 1, announce_after: 30ms}
 zhongkui: {servers: 1}
@@ -35,7 +35,7 @@ check:
   profile: none
   faults_until: 320ms
   converge: 3100ms
-  end_early: {quiet: 450ms, whole: 0.05}
+  end_early: {quiet: 450ms, full_run_share: 0.05}
   budget: {servers_down: 0, disks_lost: 2, replicas: 3}
   ties: true
   liveness:
@@ -63,6 +63,6 @@ faults:
   duration: 288681us
   interval: 27511us
   target: {leader: nuwa.server}
-- {kind: cluster-brownout, at: 152683us, duration: 167317us, factor: 5.6, dark: 0.6, dark_for: 134883us}
-- {kind: cluster-brownout, at: 70655us, duration: 249345us, factor: 3.7, dark: 0.6, dark_for: 177379us}
-- {kind: cluster-brownout, at: 199449us, duration: 120551us, factor: 7.5, dark: 0.0}
+- {kind: cluster-brownout, at: 152683us, duration: 167317us, factor: 5.6, power_loss_probability: 0.6, power_loss_duration: 134883us}
+- {kind: cluster-brownout, at: 70655us, duration: 249345us, factor: 3.7, power_loss_probability: 0.6, power_loss_duration: 177379us}
+- {kind: cluster-brownout, at: 199449us, duration: 120551us, factor: 7.5, power_loss_probability: 0.0}

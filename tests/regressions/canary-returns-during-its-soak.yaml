@@ -14,7 +14,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
 pangu:
   masters: 3
@@ -31,7 +31,7 @@ pangu:
   dataset: {bytes: 64MiB, file_size: 8MiB}
 dayu:
   log: {heartbeat: 60ms, election_timeout: 150ms, election_spread: 80ms, lease: 150ms}
-  patience: 1500ms
+  node_timeout: 1500ms
   retry: 200ms
   releases:
   - {module: nuwa, version: '1.0', size: 8MiB}
@@ -51,8 +51,8 @@ dayu:
     needs: {nuwa: '1.1'}
     healthy_within: 500ms
   - {module: dayu, version: '1.1', size: 8MiB, start: 20ms}
-  care: {canary_for: 400ms, soak: 30ms, batch: 40%}
-  orders:
+  strategy: {canary_duration: 400ms, soak: 30ms, batch: 40%}
+  commands:
   - kind: upgrade
     at: 500ms
     versions: {pangu: '1.2', nuwa: '1.1'}

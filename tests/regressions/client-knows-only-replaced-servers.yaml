@@ -14,10 +14,10 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 20ms
-  longest_retry: 100ms
+  backoff_max: 100ms
   log: {heartbeat: 30ms, election_timeout: 60ms, election_spread: 40ms, lease: 60ms, retry: 40ms, snapshot_every: 10000, window: 16, 
       batch_commands: 256}
-  orders:
+  commands:
   - {kind: replace, at: 300ms, machine: r1/m0, by: r3/m0}
   - {kind: replace, at: 600ms, machine: r0/m0, by: r4/m0}
   replace_lost_every: 150ms
@@ -34,7 +34,7 @@ check:
   profile: none
   faults_until: 900ms
   converge: 1500ms
-  budget: {servers_down: 1, disks_lost: 0, lost_instead: 0.4}
+  budget: {servers_down: 1, disks_lost: 0, disk_loss_probability: 0.4}
   ties: true
   liveness:
     after: 900000us

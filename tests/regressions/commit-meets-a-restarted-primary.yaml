@@ -15,7 +15,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 pangu:
   masters: 3
@@ -32,7 +32,7 @@ pangu:
 load:
 - {kind: append, name: log, record_size: 16KiB, clients: 2, think: 20ms, stop: 2500ms}
 - {kind: write, name: files, file_size: 96KiB, clients: 1, think: 50ms, stop: 2500ms}
-- {kind: block-history, name: volumes, clients: 2, files: 2, file_size: 32KiB, turns: 12, operations: 3, think: 10ms, stop: 2500ms}
+- {kind: block-history, name: volumes, clients: 2, files: 2, file_size: 32KiB, max_opens: 12, operations: 3, think: 10ms, stop: 2500ms}
 check:
   profile: none
   faults_until: 2200ms

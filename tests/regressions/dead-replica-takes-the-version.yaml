@@ -15,7 +15,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 pangu:
   masters: 3
@@ -38,13 +38,13 @@ load:
   clients: 4
   files: 2
   file_size: 96KiB
-  turns: 40
+  max_opens: 40
   operations: 12
   think: 5ms
-  leave: 50%
-  away: {kind: uniform, low: 100ms, high: 800ms}
+  abandon_probability: 50%
+  abandon_duration: {kind: uniform, low: 100ms, high: 800ms}
   stop: 5s
-- {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, turns: 3, start: 7s}
+- {kind: block-history, name: after, over: volumes, clients: 2, files: 2, file_size: 96KiB, max_opens: 3, start: 7s}
 check:
   profile: none
   faults_until: 2500ms

@@ -20,7 +20,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -44,13 +44,13 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s}
+  tubo: {process_start: 200ms, allocation_timeout: 5s}
   services:
     lease: 2500ms
     renew_every: 400ms
     session: 1200ms
-    gather: 3s
-    look_every: 500ms
+    startup_timeout: 3s
+    check_every: 500ms
     settle: 1s
     client: {call: 40ms, backoff: 20ms}
 ots:
@@ -65,7 +65,7 @@ load:
   arrival: {kind: poisson, rate: 5/s}
   visit: 3
   think: 100ms
-  patience: 8s
+  timeout: 8s
   processes: 2
 - {kind: rds-bank, name: bank, database: bank, clients: 2, operations: 25, think: 200ms, transfer: 3}
 - kind: table-history
@@ -162,7 +162,7 @@ rds:
     dataset: {kind: bank}
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 16KiB}
     transactions: {lock_wait: 2s, idle: 1s}
-    replication: {silent_after: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
+    replication: {standby_timeout: 800ms, heartbeat: 200ms, session: 1500ms, retry: 100ms}
   client: {call: 1s, deadline: 8s}
 odps:
   session: 800ms
@@ -184,9 +184,9 @@ shennong:
   rules:
   - name: machine-silent
     kind: absence
-    figure: machine.cpu_busy_ratio
+    metric: machine.cpu_busy_ratio
     above: 2500ms
-    means: [machine-crash]
+    detects: [machine-crash]
 faults:
 - kind: process-kill
   at: 912220us

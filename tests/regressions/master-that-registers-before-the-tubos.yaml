@@ -15,7 +15,7 @@ nuwa:
   session: 1200ms
   request_deadline: 300ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
 zhongkui: {session: 1200ms, lifetime: 24s, renew_before: 19s, overlap: 24s, skew: 1s}
 pangu:
@@ -41,10 +41,10 @@ fuxi:
   grace: 500ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {cores: 0.5, start: 100ms, attempts: 30}
-  tubo: {process_start: 100ms, patience: 3s}
-  disable: {back_after: 1s}
-  jobs: {attempts: 40, adopt_within: 600ms}
-  services: {lease: 2s, renew_every: 500ms, session: 1200ms, gather: 1s, look_every: 1s, settle: 1s}
+  tubo: {process_start: 100ms, allocation_timeout: 3s}
+  disable: {reenable_after: 1s}
+  jobs: {attempts: 40, adopt_timeout: 600ms}
+  services: {lease: 2s, renew_every: 500ms, session: 1200ms, startup_timeout: 1s, check_every: 1s, settle: 1s}
 shennong:
   session: 1200ms
   inspect: 2s
@@ -52,12 +52,12 @@ shennong:
   rules:
   - name: machine-silent
     kind: absence
-    figure: machine.cpu_busy_ratio
+    metric: machine.cpu_busy_ratio
     above: 5s
-    means: [machine-crash]
+    detects: [machine-crash]
 dayu:
   log: {heartbeat: 100ms, election_timeout: 250ms, election_spread: 120ms, lease: 250ms}
-  patience: 1500ms
+  node_timeout: 1500ms
   retry: 200ms
 operations:
 - kind: machine-drain

@@ -20,7 +20,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -44,19 +44,19 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
+  tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
     renew_every: 400ms
     session: 1200ms
-    gather: 3s
-    look_every: 500ms
+    startup_timeout: 3s
+    check_every: 500ms
     settle: 1s
     client: {call: 40ms, backoff: 20ms}
 ots: null
 load:
 - {kind: rds-bank, name: bank, database: bank, clients: 4, operations: 60, think: 200ms, transfer: 3, read_replica: 1}
-- {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, lasts: 1s}
+- {kind: maintenance, role: rds.agent, start: 5s, stop: 14s, think: 2s, duration: 1s}
 check:
   profile: none
   faults_until: 16s
@@ -100,7 +100,7 @@ rds:
     - {name: notes, row: 2KiB}
     storage: {buffer: 1MiB, log: 64KiB, checkpoint_every: 2s, keep_redo: 2KiB}
     transactions: {lock_wait: 2s, idle: 1s}
-    replication: {silent_after: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
+    replication: {standby_timeout: 400ms, heartbeat: 150ms, session: 800ms, retry: 100ms}
   client: {call: 1s, deadline: 8s}
 faults:
 - kind: network-reorder

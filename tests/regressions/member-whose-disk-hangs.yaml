@@ -14,7 +14,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 30ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 70ms, election_timeout: 150ms, election_spread: 10ms, lease: 150ms, retry: 60ms}
 zhongkui: {servers: 1}
 load:
@@ -31,7 +31,7 @@ check:
   profile: none
   faults_until: 320ms
   converge: 3100ms
-  end_early: {quiet: 450ms, whole: 0.05}
+  end_early: {quiet: 450ms, full_run_share: 0.05}
   budget: {servers_down: 1, disks_lost: 1}
   ties: false
   liveness:

@@ -19,7 +19,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 pangu:
   masters: 3
@@ -71,5 +71,5 @@ faults:
   duration: 253677us
   interval: 186376us
   target: {leader: nuwa.server}
-- {kind: cluster-brownout, at: 1954349us, duration: 545651us, factor: 1.5, dark: 0.6, dark_for: 102569us}
+- {kind: cluster-brownout, at: 1954349us, duration: 545651us, factor: 1.5, power_loss_probability: 0.6, power_loss_duration: 102569us}
 - {kind: network-message, source: r1/m1, target: r2/m1, number: 72, effect: duplicate, delay: 14900000ns}

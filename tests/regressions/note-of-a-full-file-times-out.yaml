@@ -15,7 +15,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -37,13 +37,13 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
+  tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
     renew_every: 400ms
     session: 1200ms
-    gather: 3s
-    look_every: 500ms
+    startup_timeout: 3s
+    check_every: 500ms
     settle: 1s
     client: {call: 300ms, backoff: 20ms}
 ots:
@@ -69,7 +69,7 @@ load:
   ratios: {get: 3, part: 1, head: 1, put: 3, insert: 1, upload: 0.5, contested: 1, abort: 0.5, copy: 1, delete: 1, list: 1}
   delete_all: true
 - {kind: object-history, name: versions, clients: 2, operations: 20, files: 1, think: 100ms, start: 3s, versioning: true, delete_all: true}
-- {kind: wrong-requests, name: wrong, service: oss, start: 1s, requests: 12}
+- {kind: invalid-requests, name: wrong, service: oss, start: 1s, requests: 12}
 - {kind: object-history, name: after, clients: 1, operations: 6, files: 2, think: 50ms, start: 26500ms, delete_all: true}
 check:
   profile: none
@@ -84,7 +84,7 @@ check:
 oss:
   servers: 2
   session: 1s
-  remember_buckets: 500ms
+  bucket_cache_ttl: 500ms
   shared_file: 400KiB
   small: 64KiB
   space: {count_every: 500ms, collect_every: 1s, collect_after: 12s}

@@ -13,7 +13,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 20ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 130ms, election_spread: 300ms, lease: 130ms, retry: 60ms, batch_commands: 1, announce_after: 30ms}
 load:
 - kind: nuwa-history
@@ -46,7 +46,7 @@ faults:
   duration: 270829us
   period: 107791us
   target: {machine: r2/m0}
-- {kind: cluster-brownout, at: 410307us, duration: 31565us, factor: 1.8, dark: 0.6, dark_for: 203410us}
+- {kind: cluster-brownout, at: 410307us, duration: 31565us, factor: 1.8, power_loss_probability: 0.6, power_loss_duration: 203410us}
 - {kind: network-message, source: clients/m3, target: r3/m0, number: 2, effect: delay, delay: 2470000ns}
 - {kind: network-message, source: clients/m1, target: r3/m0, number: 3, effect: delay, delay: 2470000ns}
 - {kind: network-message, source: r3/m0, target: r0/m0, number: 19, effect: delay, delay: 2470000ns}

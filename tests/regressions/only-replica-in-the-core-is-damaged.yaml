@@ -29,8 +29,8 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
-  services: {lease: 2500ms, renew_every: 400ms, session: 1200ms, gather: 3s, look_every: 500ms, settle: 1s}
+  tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
+  services: {lease: 2500ms, renew_every: 400ms, session: 1200ms, startup_timeout: 3s, check_every: 500ms, settle: 1s}
 load:
 - kind: fuxi-service
   name: users
@@ -51,7 +51,7 @@ load:
     partitions:
       keys: 600
       count: 3
-      most: 12
+      max: 12
       commit_every: 10
       hot: {split_above: 8/s, move_above: 10/s, imbalance: 1.1, merge_below: 4/s}
 check:

@@ -20,7 +20,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -45,14 +45,14 @@ fuxi:
   resources: {reserved_memory: 0B}
   application_master: {cores: 0.5, memory: 1GB, start: 60ms, attempts: 30}
   heartbeat: {every: 150ms, timeout: 700ms, scan: 100ms}
-  tubo: {process_start: 40ms, kill: 30ms, watch_every: 200ms, patience: 1500ms, launch_timeout: 200ms}
-  disable: {marks: 2, share: 0.25, back_after: 1s}
+  tubo: {process_start: 40ms, kill: 30ms, watch_every: 200ms, allocation_timeout: 1500ms, launch_timeout: 200ms}
+  disable: {blacklist_votes: 2, share: 0.25, reenable_after: 1s}
   jobs:
     snapshot_every: 50ms
     attempts: 40
-    adopt_within: 600ms
+    adopt_timeout: 600ms
     backup: {check_every: 100ms}
-    blacklist: {task_after: 2, most: 25%}
+    blacklist: {task_after: 2, max_share: 25%}
     shuffle: {retry: 100ms, window: 50ms, tries: 2}
 odps:
   session: 800ms

@@ -13,7 +13,7 @@ nuwa:
   session: 800ms
   request_deadline: 250ms
   retry: 20ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 130ms, election_spread: 80ms, lease: 130ms, retry: 60ms}
 load:
 - kind: nuwa-history

@@ -20,7 +20,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 zhongkui: {servers: 1}
 pangu:
@@ -44,13 +44,13 @@ fuxi:
   retry: 200ms
   heartbeat: {every: 300ms, timeout: 900ms, scan: 150ms}
   application_master: {start: 300ms}
-  tubo: {process_start: 200ms, patience: 5s, launch_timeout: 500ms}
+  tubo: {process_start: 200ms, allocation_timeout: 5s, launch_timeout: 500ms}
   services:
     lease: 2500ms
     renew_every: 400ms
     session: 1200ms
-    gather: 3s
-    look_every: 500ms
+    startup_timeout: 3s
+    check_every: 500ms
     settle: 1s
     client: {call: 40ms, backoff: 20ms}
 ots: null
@@ -63,9 +63,9 @@ load:
   arrival: {kind: poisson, rate: 20/s}
   visit: 3
   think: 100ms
-  patience: 4s
+  timeout: 4s
   processes: 3
-- {kind: wrong-requests, name: wrong, service: ace, think: 2s}
+- {kind: invalid-requests, name: wrong, service: ace, think: 2s}
 - {kind: maintenance, role: ace.router, start: 4s, stop: 14s, think: 3s}
 - kind: web
   name: after
@@ -75,7 +75,7 @@ load:
   arrival: {kind: poisson, rate: 20/s}
   visit: 3
   think: 100ms
-  patience: 4s
+  timeout: 4s
   processes: 3
 check:
   profile: none
@@ -124,11 +124,11 @@ ace:
         steps:
         - kind: compute
           time: {kind: exponential, mean: 30ms}
-        sends: true
+        side_effects: true
     scale: {min: 2, max: 4, cpu: 15%, cool_down_out: 1s, cool_down_in: 2s, metric_window: 0s}
     versions:
     - {version: '1.0', start: 100ms}
-    - {version: '1.1', start: 300ms, slower: 1.5}
+    - {version: '1.1', start: 300ms, slowdown: 1.5}
     releases:
     - {at: 8s, version: '1.1'}
     - {at: 13s, version: '1.0'}

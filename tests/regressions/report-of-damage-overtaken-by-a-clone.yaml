@@ -14,7 +14,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 30ms
-  longest_retry: 150ms
+  backoff_max: 150ms
   log: {heartbeat: 60ms, election_timeout: 120ms, election_spread: 60ms, lease: 120ms}
 pangu:
   masters: 3
@@ -32,7 +32,7 @@ pangu:
 load:
 - {kind: append, name: log, record_size: 128KiB, clients: 2, think: 100ms, stop: 4s}
 - {kind: log-history, name: journal, logs: 2, clients: 2, record_size: 4KiB, think: 300ms, keep: 600ms, stop: 4s}
-- {kind: block-history, name: volumes, clients: 1, files: 2, file_size: 32KiB, turns: 6, operations: 8, think: 70ms, stop: 4s}
+- {kind: block-history, name: volumes, clients: 1, files: 2, file_size: 32KiB, max_opens: 6, operations: 8, think: 70ms, stop: 4s}
 check:
   profile: none
   faults_until: 3500ms
@@ -100,7 +100,7 @@ faults:
 - kind: memory-leak
   at: 211683us
   duration: 106459us
-  leaks: 1209779MB/s
+  leak_rate: 1209779MB/s
   target: {role: nuwa.server, machine: r1/m0}
 - kind: disk-bitrot
   every: 250ms

@@ -13,7 +13,7 @@ nuwa:
   session: 600ms
   request_deadline: 250ms
   retry: 20ms
-  longest_retry: 200ms
+  backoff_max: 200ms
   log: {heartbeat: 60ms, election_timeout: 130ms, election_spread: 80ms, lease: 130ms, retry: 60ms}
 load:
 - kind: rpc
@@ -23,7 +23,7 @@ load:
   callers:
     machines: [r0/m1, r1/m1, r2/m1]
     per_machine: 1
-  discovery: {service: echo, balance: round-robin, move_every: 1100ms, leave_after: 250ms}
+  discovery: {service: echo, balance: round-robin, move_every: 1100ms, grace_period: 250ms}
   arrival: {kind: poisson, rate: 120/s}
   service: {kind: exponential, mean: 1ms}
   deadline: 500ms

@@ -14,7 +14,7 @@ nuwa:
   session: 800ms
   request_deadline: 200ms
   retry: 20ms
-  longest_retry: 100ms
+  backoff_max: 100ms
   log: {heartbeat: 30ms, election_timeout: 60ms, election_spread: 40ms, lease: 60ms, retry: 40ms, snapshot_every: 4, window: 4, 
       batch_commands: 1}
 load:

@@ -89,7 +89,7 @@ def write_results(folder: Path, runs: int = 1, twin: bool = True, eventful: bool
             path.mkdir(parents=True)
             (path / "DONE").touch()
     if twin:
-        write_run(folder / "runs" / "twin" / "run=0000", seed=0, faulty=False)
+        write_run(folder / "runs" / "baseline" / "run=0000", seed=0, faulty=False)
     return folder
 
 

@@ -47,8 +47,8 @@ pangu: {}
 fuxi: {}
 shennong:
   rules:
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 20s}
-    - {name: process-down, kind: threshold, figure: process.up, below: 0.5}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 20s}
+    - {name: process-down, kind: threshold, metric: process.up, below: 0.5}
 ots: {}
 oss: {}
 load:

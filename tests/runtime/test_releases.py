@@ -18,8 +18,8 @@ def test_by_default_a_release_behaves_well() -> None:
 
 def test_a_bad_release_is_a_few_keys() -> None:
     written = {
-        "module": "pangu", "version": "1.3", "start": "3s", "memory": "1GB", "answer_delay": "5s", "errors": "20%",
-        "damaged": "1%", "crash_after": "5m", "understands": ["1.2"],
+        "module": "pangu", "version": "1.3", "start": "3s", "memory": "1GB", "response_delay": "5s", "errors": "20%",
+        "damaged": "1%", "crash_after": "5m", "compatible_with": ["1.2"],
     }  # fmt: skip
     bad = Release("pangu", "1.3", 3 * SECOND, 10**9, 5 * SECOND, 0.2, 0.01, 5 * MINUTE, ("1.2",))
     assert ReleaseConfig.model_validate(written).release == bad

@@ -19,12 +19,12 @@ shennong:
   inspect: 10s
   period: 30s
   rules:
-    - {kind: threshold, name: slow-disk, figure: disk.latency_s, above: 20ms, FIRST}
-    - {kind: absence, name: lost, figure: process.up, above: 30s, SECOND}
+    - {kind: threshold, name: slow-disk, metric: disk.latency_s, above: 20ms, FIRST}
+    - {kind: absence, name: lost, metric: process.up, above: 30s, SECOND}
 """
 
 
-def text(first: str = "held: 0s", second: str = "held: 0s") -> str:
+def text(first: str = "for: 0s", second: str = "for: 0s") -> str:
     return TEXT.replace("FIRST", first).replace("SECOND", second)
 
 
@@ -57,14 +57,14 @@ def _rules(written: str) -> list[Rule]:
         ),
         (text().replace("period: 30s", "period: 9s"), "7:11: a period of 9s is shorter than the time between samples"),
         (
-            text("silences: [lost]", "silences: [slow-disk]"),
+            text("inhibits: [lost]", "inhibits: [slow-disk]"),
             "9:89: rules silence each other in a circle, slow-disk -> lost -> slow-disk: take one of them out",
         ),
-        (text("silences: [slow-disk]"), "in a circle, slow-disk -> slow-disk"),
-        (text("silences: [lots]"), "9:90: there is no rule 'lots' to silence; did you mean 'lost'?"),
+        (text("inhibits: [slow-disk]"), "in a circle, slow-disk -> slow-disk"),
+        (text("inhibits: [lots]"), "9:90: there is no rule 'lots' to silence; did you mean 'lost'?"),
         (text("where: r7/*"), "9:86: 'r7/*' matches no disk; machines are r0/m0 to r1/m2"),
-        (text("held: 0s", "where: pangu.chunkservr"), "'pangu.chunkservr' matches no process"),
-        (text("means: [disk-slwo]"), "9:87: there is no kind of fault 'disk-slwo'; did you mean 'disk-slow'?"),
+        (text("for: 0s", "where: pangu.chunkservr"), "'pangu.chunkservr' matches no process"),
+        (text("detects: [disk-slwo]"), "9:89: there is no kind of fault 'disk-slwo'; did you mean 'disk-slow'?"),
         (text("group: role"), "9:86: disk.latency_s is of each disk, which has no role: group by machine or rack"),
         (text().replace("name: lost", "name: slow-disk"), "10:29: another rule is called 'slow-disk', at scenario:9:31"),
         (text().replace("20ms", "0.02"), "above is in s: a time needs a unit: write 0.02s"),
@@ -94,8 +94,8 @@ def test_what_is_wrong(written: str, message: str) -> None:
         (0, "where", "r1/*"),
         (0, "where", "r1"),
         (0, "where", "r1/m2/d0"),
-        (0, "means", ("disk-slow",)),
-        (0, "silences", ("lost",)),
+        (0, "detects", ("disk-slow",)),
+        (0, "inhibits", ("lost",)),
         (1, "where", "pangu.master"),
         (1, "where", "pangu.*@r0/*"),
         (1, "group", "role"),
@@ -103,7 +103,7 @@ def test_what_is_wrong(written: str, message: str) -> None:
 )
 def test_patterns_match_machines_racks_roles_and_processes(number: int, name: str, value: str | tuple[str, ...]) -> None:
     written = f"{name}: {value if isinstance(value, str) else list(value)}"
-    if name == "silences":
+    if name == "inhibits":
         written = f"group: rack, {written}"
     rules = _rules(text(written) if number == 0 else text(second=written))
     assert getattr(rules[number], name) == value
@@ -111,14 +111,14 @@ def test_patterns_match_machines_racks_roles_and_processes(number: int, name: st
 
 def test_servers_give_figures_of_their_own() -> None:
     (first, _) = _rules(text().replace("disk.latency_s, above: 20ms", "pangu.chunks_at_risk_count, above: 2"))
-    assert (first.figure, first.above) == ("pangu.chunks_at_risk_count", 2)
+    assert (first.metric, first.above) == ("pangu.chunks_at_risk_count", 2)
 
 
 def test_only_the_rules_of_the_chosen_set_are_in_force() -> None:
     """Those of no set always are; a set without rules is refused."""
     written = (
         text("rule_set: fixed", "rule_set: relative")
-        + "    - {kind: absence, name: any, figure: process.up, above: 1m}\n"
+        + "    - {kind: absence, name: any, metric: process.up, above: 1m}\n"
     )
     for chosen, names in (("", ["any"]), ("fixed", ["slow-disk", "any"]), ("relative", ["lost", "any"])):
         loaded = load_text(written + (f"  rule_set: {chosen}\n" if chosen else ""))
@@ -155,7 +155,7 @@ def test_a_rule_of_the_users_own(tmp_path: Path) -> None:
         text()
         .replace("kind: absence", "kind: own.py:Twice, factor: 3")
         .replace("30s}", "2}")
-        .replace("30s, held", "2, held")
+        .replace("30s, for", "2, for")
     )
     file.write_text(mine)
     loaded = load(file)

@@ -18,8 +18,8 @@ dayu:
   releases:
     - {module: pangu, version: '1.1', RELEASE}
     - {module: nuwa, version: '1.1', OTHER}
-  care: {CARE}
-  orders:
+  strategy: {CARE}
+  commands:
     - {kind: upgrade, at: 1m, versions: {VERSIONS}}
     - {ORDER}
 """
@@ -46,21 +46,21 @@ def text(**parts: str) -> str:
             "8:7: modules need each other in a circle: nuwa -> pangu -> nuwa",
         ),
         (
-            {"CARE": "at_once: {pangu.master: 2}"},
-            "9:34: 2 of the 3 servers of pangu.master at once leave 1, and a majority is 2",
+            {"CARE": "max_unavailable: {pangu.master: 2}"},
+            "9:46: 2 of the 3 servers of pangu.master at once leave 1, and a majority is 2",
         ),
         ({"VERSIONS": "pangu: '1.2'"}, "11:49: no release 1.2 of pangu is in the database; there is 1.0, 1.1"),
         ({"VERSIONS": "pango: '1.1'"}, "11:49: there is no module pango"),
         ({"VERSIONS": "pangu: '1.0'"}, "11:41: there is nothing to do"),
         ({"RELEASE": "needs: {nuwa: '1.1'}"}, "7:7: pangu 1.1 needs nuwa 1.1, and there would be 1.0"),
-        ({"RELEASE": "way_back: false"}, "7:7: pangu 1.1 has no way back"),
+        ({"RELEASE": "can_roll_back: false"}, "7:7: pangu 1.1 has no way back"),
         (
-            {"RELEASE": "way_back: false", "CARE": "on_alarm: stop", "ORDER": "kind: rollback, at: 2m"},
+            {"RELEASE": "can_roll_back: false", "CARE": "on_alarm: stop", "ORDER": "kind: rollback, at: 2m"},
             "12:14: pangu 1.1 has no way back: pause or stop its rollout instead",
         ),
         (
             {
-                "RELEASE": "way_back: false",
+                "RELEASE": "can_roll_back: false",
                 "CARE": "on_alarm: stop",
                 "ORDER": "kind: upgrade, at: 50m, versions: {pangu: '1.0'}",
             },
@@ -68,9 +68,12 @@ def text(**parts: str) -> str:
         ),
         (
             {"ORDER": "kind: upgrade, at: 2m, versions: {nuwa: '1.1'}"},
-            "12:27: the rollout of dayu.orders[0] still runs then",
+            "12:27: the rollout of dayu.commands[0] still runs then",
         ),
-        ({"CARE": "at_once: {pangu.mister: 1}"}, "9:34: there is no role 'pangu.mister'; did you mean 'pangu.master'?"),
+        (
+            {"CARE": "max_unavailable: {pangu.mister: 1}"},
+            "9:46: there is no role 'pangu.mister'; did you mean 'pangu.master'?",
+        ),
         (
             {"CARE": "}\n  version: 1.10\n  spread: {"},
             "10:12: dayu.version: must be text; found 1.10 (write '1.10' in quotes)",

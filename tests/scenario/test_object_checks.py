@@ -29,7 +29,7 @@ load: [{kind: objects, clients: 1, LOAD}]
             "8:57: the load's objects are larger than the cluster: 2001GB in 3 replicas need 6003GB, the disks hold 6TB",
         ),
         ("", "name: My_Bucket", "8:42: the buckets of the load are named after it"),
-        ("client: {part: 10KiB}", "objects: 1", "7:6: oss: client.part must not be below smallest_part"),
+        ("client: {part: 10KiB}", "objects: 1", "7:6: oss: client.part must not be below min_part_size"),
     ],
 )
 def test_what_is_wrong(oss: str, load: str, message: str):

@@ -67,8 +67,10 @@ def test_clients_whose_turn_never_comes_are_warned_of(lines: str, says: str) -> 
 
 
 def test_set_reaches_sections_that_the_file_leaves_out() -> None:
-    loaded = load_text(GOOD, overrides=["pangu.repair.rate=10MB/s", "cluster.network.oversubscription=2", "twin=true"])
-    assert loaded.scenario.twin
+    loaded = load_text(
+        GOOD, overrides=["pangu.repair.rate=10MB/s", "cluster.network.oversubscription=2", "baseline=true"]
+    )
+    assert loaded.scenario.baseline
     network = GOOD.replace("  network: {kind: tree, oversubscription: 4}\n", "")
     assert load_text(network, overrides=["cluster.network.oversubscription=2"]).scenario.cluster.network.kind == "tree"
 

@@ -21,7 +21,8 @@ MACHINES, PROCESSES = machines(3, 4), processes("pangu.chunkserver", 3, 4)
 
 
 def threshold(name: str, **options: Any) -> ThresholdRule:
-    return ThresholdRule(**{"kind": "threshold", "name": name, "figure": "machine.load", **options})
+    keys = {key.removesuffix("_"): value for key, value in options.items()}
+    return ThresholdRule(**{"kind": "threshold", "name": name, "metric": "machine.load", **keys})
 
 
 class PlainBook:
@@ -34,7 +35,7 @@ class PlainBook:
         self.fired: dict[tuple[str, str], tuple[int, int]] = {}
 
     def evaluate(self, now_ns: int, seen: Mapping[str, Seen]) -> Iterator[tuple[str, str, str, int, int]]:
-        first = {name for rule in self._rules for name in rule.silences}
+        first = {name for rule in self._rules for name in rule.inhibits}
         order = sorted(self._rules, key=lambda rule: rule.name in first)
         changed = [change for rule in order for change in self._rule(rule, now_ns, seen[rule.name])]
         names = [rule.name for rule in self._rules]
@@ -60,7 +61,7 @@ class PlainBook:
                 continue
             since_ns = self._pending.setdefault(key, now_ns)
             is_told = any(not math.isnan(seen.values[0][row]) for row in rows)
-            if key in self.fired or not is_told or now_ns - since_ns < rule.held:
+            if key in self.fired or not is_told or now_ns - since_ns < rule.for_:
                 continue
             if self._is_silenced(rule, part, of, rows[0]):
                 self._pending[key] = now_ns
@@ -71,7 +72,7 @@ class PlainBook:
     def _inside(self, rule: Rule, key: tuple[str, str], subject: tuple[str, str], now_ns: int) -> bool:
         """Whether the last score is beyond the limit. It was held against the limit of its time."""
         scores = self._scores.get(subject, [])
-        if not scores or now_ns - scores[-1][0] >= rule.forget:
+        if not scores or now_ns - scores[-1][0] >= rule.stale_after:
             self._last[subject] = False
         elif scores[-1][0] == now_ns:
             limit, clear = rule.limits()
@@ -91,18 +92,18 @@ class PlainBook:
         elif rule.group == "machine":
             around |= {of.racks[row]}
         return any(
-            rule.name in other.silences and (other.name, there) in self.fired for other in self._rules for there in around
+            rule.name in other.inhibits and (other.name, there) in self.fired for other in self._rules for there in around
         )
 
 
 RULES = [
     threshold("plain", above=0.7),
-    threshold("held", above=0.7, clear=0.4, held="30s", forget="25s"),
+    threshold("held", above=0.7, clear=0.4, for_="30s", stale_after="25s"),
     threshold("below", below=0.2, clear=0.5),
-    threshold("racks", above=0.6, clear=0.5, group="rack", share="50%", held="10s", silences=["plain", "inner"]),
-    threshold("inner", above=0.6, held="10s", forget="15s"),
-    threshold("roles", above=0.6, group="role", share=0.4, silences=["inner"]),
-    threshold("by-machine", below=0.3, group="machine", share="100%", forget="1s"),
+    threshold("racks", above=0.6, clear=0.5, group="rack", share="50%", for_="10s", inhibits=["plain", "inner"]),
+    threshold("inner", above=0.6, for_="10s", stale_after="15s"),
+    threshold("roles", above=0.6, group="role", share=0.4, inhibits=["inner"]),
+    threshold("by-machine", below=0.3, group="machine", share="100%", stale_after="1s"),
 ]
 
 
@@ -130,7 +131,7 @@ def test_alarms_are_those_of_the_definition(seed: int) -> None:
 
 def test_alarms_from_before_go_on_until_their_condition_has_ended() -> None:
     """They are not raised again. Of a subject without a score nothing is known until its rule forgets it."""
-    rule = threshold("high", above=0.7, held="1m", forget="30s")
+    rule = threshold("high", above=0.7, for_="1m", stale_after="30s")
     names = MACHINES.names
     kept = [Alarm("high", subject, "firing", 1, 2, 0.9) for subject in (*names[:3], "r9/m9")]
     book = AlarmBook([rule], kept)
@@ -150,7 +151,7 @@ def test_alarms_from_before_go_on_until_their_condition_has_ended() -> None:
 
 def test_a_silent_machine_is_not_raised_again_by_the_next_monitor() -> None:
     """A monitor that has never heard of a machine cannot tell that it is back."""
-    rule = AbsenceRule(kind="absence", name="lost", figure="process.up", above="30s")
+    rule = AbsenceRule(kind="absence", name="lost", metric="process.up", above="30s")
     first, (name, *_) = AlarmBook([rule]), MACHINES.names
     heard_ns = [SECOND] + [50 * SECOND] * 11
     (fired,) = first.evaluate(50 * SECOND, {"lost": seen(50 * SECOND, MACHINES, [0.0] * 12, heard_ns=heard_ns)})

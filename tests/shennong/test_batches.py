@@ -17,10 +17,10 @@ shennong:
   period: 10s
   batched: BATCHED
   rules:
-    - {name: silent, kind: absence, figure: machine.cpu_busy_ratio, above: 15s}
-    - {name: down, kind: threshold, figure: process.up, below: 0.5}
-    - {name: off, kind: threshold, figure: machine.clock_offset_s, above: 1s, aggregate: max}
-    - {name: leak, kind: rate, figure: process.memory_bytes, above: 1MB/s}
+    - {name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 15s}
+    - {name: down, kind: threshold, metric: process.up, below: 0.5}
+    - {name: off, kind: threshold, metric: machine.clock_offset_s, above: 1s, aggregate: max}
+    - {name: leak, kind: rate, metric: process.memory_bytes, above: 1MB/s}
 load:
   - {kind: write, name: files, file_size: 64MiB, arrival: {kind: poisson, rate: 1/s}}
 faults:

@@ -24,8 +24,8 @@ shennong:
   period: 1s
   analysis: {period: 2s, settle: 2s}
   rules:
-    - {name: silent, kind: absence, figure: machine.cpu_busy_ratio, above: 3s, silences: [down]}
-    - {name: down, kind: threshold, figure: process.up, below: 0.5, held: 2s, where: zhongkui.agent}
+    - {name: silent, kind: absence, metric: machine.cpu_busy_ratio, above: 3s, inhibits: [down]}
+    - {name: down, kind: threshold, metric: process.up, below: 0.5, for: 2s, where: zhongkui.agent}
 faults: FAULTS
 """
 #: The facts that the tests look at.

@@ -51,11 +51,11 @@ def test_fail_slow_disks_are_found_by_what_is_expected_at_their_load() -> None:
     slower = np.where(is_slow, 2 * 5 ** draws.random(count), 1.0)
     own_load = draws.beta(2, 3, count)
     rules = {
-        kind: RULES[kind].model_validate({"kind": kind, "name": kind, "figure": "disk.latency_s", **options})
+        kind: RULES[kind].model_validate({"kind": kind, "name": kind, "metric": "disk.latency_s", **options})
         for kind, options in {
             "threshold": {"above": "20ms"},
             "peers": {"above": 2},
-            "expected": {"above": 1.5, "load": "disk.bytes_per_s", "held": "45s"},
+            "expected": {"above": 1.5, "load": "disk.bytes_per_s", "for": "45s"},
         }.items()
     }
     judges = {kind: rule.judge() for kind, rule in rules.items()}

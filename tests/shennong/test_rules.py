@@ -21,7 +21,7 @@ NAN = math.nan
 
 
 def rule(kind: str, **options: Any) -> Rule:
-    given = {"kind": kind, "name": "one", "figure": "disk.errors_count", "above": 1, **options}
+    given = {"kind": kind, "name": "one", "metric": "disk.errors_count", "above": 1, **options}
     return RULES[kind].model_validate(given)
 
 
@@ -84,12 +84,12 @@ MEMORY: list[int] = []
 )
 def test_a_rule_that_breaks_the_contract_is_told_how(wrong: str) -> None:
     with pytest.raises(AssertionError, match=wrong):
-        check_alarm_rule(Spoilt(kind="threshold", name="one", figure="disk.errors_count", above=1, wrong=wrong))
+        check_alarm_rule(Spoilt(kind="threshold", name="one", metric="disk.errors_count", above=1, wrong=wrong))
 
 
 def test_a_rate_is_the_change_over_the_time_between_samples() -> None:
     """A missing sample makes the time longer; the first sample has no rate."""
-    judge, two = rule("rate", figure="process.memory_bytes", above="1MB/s").judge(), machines(1, 2)
+    judge, two = rule("rate", metric="process.memory_bytes", above="1MB/s").judge(), machines(1, 2)
     assert np.isnan(judge.scores(seen(SECOND, two, [5, NAN]))).all()
     assert np.isnan(judge.scores(seen(2 * SECOND, two, [NAN, 1]))).all()
     assert judge.scores(seen(5 * SECOND, two, [9, 7])).tolist() == [1.0, 2.0]
@@ -167,7 +167,7 @@ def test_peers_are_of_one_role_and_kind(measure: str, signed: bool) -> None:
 
 def test_what_stands_out_among_idle_peers_is_more_than_noise() -> None:
     """A median of zero is taken for a tenth of a core."""
-    judge = rule("peers", figure="process.cpu_cores", above=20).judge()
+    judge = rule("peers", metric="process.cpu_cores", above=20).judge()
     assert judge.scores(seen(SECOND, machines(1, 5), [0, 0, 0.02, 0, 8])).tolist() == pytest.approx([0, 0, 0.2, 0, 80])
 
 
@@ -211,7 +211,7 @@ def test_a_silent_machine_is_found_when_heartbeats_say_so() -> None:
 @pytest.mark.parametrize(("phi", "deviations"), [(1, 1.28), (2, 2.33), (3, 3.09), (8, 5.61)])
 def test_suspicion_of_the_accrual_detector(phi: float, deviations: float) -> None:
     """A silence is suspected at the mean interval and so many deviations: normal quantiles of 1 - 10^-phi."""
-    book = AlarmBook([rule("accrual", above=phi, least_deviation="1ns")])
+    book = AlarmBook([rule("accrual", above=phi, min_std_deviation="1ns")])
     one, heard_ns = machines(1, 1), SECOND
     # Intervals of 90 and 110 ms have a mean of 100 ms and a deviation of 10 ms.
     for number in range(200):

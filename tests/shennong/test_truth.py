@@ -163,7 +163,7 @@ def test_costs_are_per_second_and_machine() -> None:
     found = of(run([], [], machines=10))
     assert found["shennong.cpu_per_machine_cores"] == pytest.approx(36 / 3600 / 10)
     assert found["shennong.sent_bytes_per_s"] == pytest.approx(400_000 / 3600)
-    assert found["shennong.lag_s"] == pytest.approx(0.002)
+    assert found["shennong.delivery_delay_s"] == pytest.approx(0.002)
 
 
 def test_pairs_are_those_of_a_comparison_of_all_with_all() -> None:

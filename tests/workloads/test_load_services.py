@@ -74,7 +74,7 @@ load:
     name: echo
     servers: {{machines: [r0/m3, r1/m3]}}
     callers: {{machines: [r2/m4, r3/m4], per_machine: 3}}
-    discovery: {{service: echo, balance: {balance}, move_every: {move}, leave_after: {leave}}}
+    discovery: {{service: echo, balance: {balance}, move_every: {move}, grace_period: {leave}}}
     arrival: {{kind: poisson, rate: 100/s}}
     deadline: 3s
 """

@@ -28,7 +28,7 @@ CHECKS = Path(__file__).resolve().parents[2] / "scenarios" / "check"
 )
 def test_all_wrong_requests_are_refused_and_leave_nothing(service: str, check: str, seconds: int, others: set[str]):
     loaded, answers = load(CHECKS / f"{check}.yaml"), []
-    line = {"kind": "wrong-requests", "service": service, "think": "1ms"}
+    line = {"kind": "invalid-requests", "service": service, "think": "1ms"}
     found = judge(
         Arena(loaded),
         Trial(0, (), (line,), duration=f"{seconds * 1000}ms"),
@@ -41,7 +41,7 @@ def test_all_wrong_requests_are_refused_and_leave_nothing(service: str, check: s
 
 
 @pytest.mark.parametrize(
-    "line", ["{kind: wrong-requests, service: rds}", "{kind: maintenance, role: rds.agent, think: 1s}"]
+    "line", ["{kind: invalid-requests, service: rds}", "{kind: maintenance, role: rds.agent, think: 1s}"]
 )
 def test_the_service_must_be_in_the_scenario(line: str):
     with pytest.raises(ScenarioError, match="this load needs rds"):

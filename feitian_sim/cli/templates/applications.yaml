@@ -33,7 +33,7 @@ load:
     name: readers
     application: news
     arrival: {kind: poisson, rate: 15/s}
-    crowds: [{at: 90s, factor: 5, rise: 20s, lasts: 30s}]  # "day: {length: 24h}" has a rate for each hour
+    crowds: [{at: 90s, factor: 5, rise: 20s, duration: 30s}]  # "day: {length: 24h}" has a rate for each hour
 
 expect:
   - ace.errors_ratio < 0.01

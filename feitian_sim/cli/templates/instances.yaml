@@ -36,10 +36,10 @@ shennong:
   inspect: 5s
   period: 5s
   rules:
-    - {name: host-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 15s, means: [machine-crash]}
-    - {name: host-crowded, kind: threshold, figure: ecs.stolen_ratio, above: 10%, held: 20s}
-    - {name: no-host, kind: threshold, figure: ecs.instances_waiting_count, above: 0.5, held: 30s}
+    - {name: host-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 15s, detects: [machine-crash]}
+    - {name: host-crowded, kind: threshold, metric: ecs.stolen_ratio, above: 10%, for: 20s}
+    - {name: no-host, kind: threshold, metric: ecs.instances_waiting_count, above: 0.5, for: 30s}
 
 expect:
   - ecs.outage_s.max < 1m
-  - ecs.refused_count == 0
+  - ecs.rejected_count == 0

@@ -21,10 +21,10 @@ shennong:
   inspect: 5s
   period: 10s
   rules:
-    # `feitian explain shennong.rules` lists the kinds of rules; means: the faults that a rule should notice. Clients soon
+    # `feitian explain shennong.rules` lists the kinds of rules; detects: the faults that a rule should find. Clients soon
     # avoid a slow disk, and then it shows nothing any more: an alarm that must be held first comes too late.
-    - {name: machine-silent, kind: absence, figure: machine.cpu_busy_ratio, above: 20s, means: [machine-crash]}
-    - {name: slow-disk, kind: peers, figure: disk.latency_s, above: 3, means: [disk-slow]}
+    - {name: machine-silent, kind: absence, metric: machine.cpu_busy_ratio, above: 20s, detects: [machine-crash]}
+    - {name: slow-disk, kind: peers, metric: disk.latency_s, above: 3, detects: [disk-slow]}
 
 faults:
   # Each strike draws how much slower the disk is.

@@ -34,4 +34,4 @@ faults:
   - {kind: machine-crash, at: 8s, duration: 1m, target: {role: fuxi.tubo, mode: fixed, value: 2}}
 
 expect:
-  - odps.failed_statements == 0
+  - odps.statements_failed_count == 0

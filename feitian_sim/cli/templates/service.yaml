@@ -39,4 +39,4 @@ faults:
   - {kind: machine-crash, at: 1m, duration: 30s, target: {machine: r1/m0}}
 
 expect:
-  - fuxi.owners_at_once_count == 1
+  - fuxi.concurrent_owners_max == 1

@@ -19,19 +19,19 @@ shennong:
   period: 10s
   rules:
     # The gates ask for alarms about machines that have the new version.
-    - {name: failed-answers, kind: threshold, figure: process.failed_answers_ratio, where: pangu.chunkserver, above: 5%}
+    - {name: failed-answers, kind: threshold, metric: process.failed_answers_ratio, where: pangu.chunkserver, above: 5%}
 
 dayu:
   releases:
-    # What is worse in a version is stated here: errors, answer_delay, memory, crash_after, damaged.
+    # What is worse in a version is stated here: errors, response_delay, memory, crash_after, damaged.
     - {module: pangu, version: '1.1', role: pangu.chunkserver, errors: 20%}
-  care: {canary: 1, canary_for: 30s, batch: 25%, soak: 10s}
-  orders:
+  strategy: {canary: 1, canary_duration: 30s, batch: 25%, soak: 10s}
+  commands:
     - {kind: upgrade, at: 30s, versions: {pangu: '1.1'}}
 
 load:
   - {kind: read, name: users, read_size: 1MiB, arrival: {kind: poisson, rate: 10/s}}
 
 expect:
-  - dayu.machines_hit_count <= 4      # the three masters, which go first, and one chunk server
+  - dayu.bad_version_machines_count <= 4      # the three masters, which go first, and one chunk server
   - pangu.operations_failed_count == 0

@@ -18,7 +18,7 @@ _KEYS = (
     "fuxi.session",
     "fuxi.rebuild",
     "fuxi.heartbeat.timeout",
-    "fuxi.tubo.patience",
+    "fuxi.tubo.allocation_timeout",
 )
 #: A default of ``converge`` that is too short becomes this many times the longest timeout. Source: chosen; a recovery
 #: waits for several timeouts in a row.

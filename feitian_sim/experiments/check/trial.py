@@ -132,14 +132,18 @@ class Arena:
     @property
     def _trades(self) -> range:
         """The possible numbers of servers that lose their disks instead of being down."""
-        share = self.check.budget.lost_instead if self.ground.has_disks and self._down and self.profile != "none" else 0
+        share = (
+            self.check.budget.disk_loss_probability
+            if self.ground.has_disks and self._down and self.profile != "none"
+            else 0
+        )
         return range(1 if share == 1 else 0, self._down + 1 if share else 1)
 
     def _budget(self, lost_instead: int) -> BudgetConfig:
         """The budget of a seed in which ``lost_instead`` servers lose their disks instead of being down."""
         budget = self.check.budget
         nuwa = self.loaded.scenario.nuwa
-        if budget.servers_down is None and nuwa is not None and nuwa.orders:
+        if budget.servers_down is None and nuwa is not None and nuwa.commands:
             # The default depends on the number of members, which may shrink.
             budget = budget.model_copy(update={"servers_down": self._down})
         traded = {"servers_down": self._down - lost_instead, "disks_lost": budget.disks_lost + lost_instead}
@@ -156,7 +160,7 @@ class Arena:
             return Stream(stream_key(seed, 0, _STREAM, PROFILES[self.profile].stream or self.profile, purpose))
 
         until_ns, lost_instead = self.check.faults_until, 0
-        if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.lost_instead:
+        if self._trades[-1] and (trade := stream("budget")).uniform() < self.check.budget.disk_loss_probability:
             lost_instead = 1 + trade.integer(self._down)
         budget = self._budget(lost_instead)
         faults = draw_faults(self.profile, self.ground, stream, until_ns)
@@ -253,7 +257,7 @@ class Arena:
         if self.note:
             check["converge"] = f"{self.check.converge // 1000}us"
         if trial.lost_instead:
-            check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"lost_instead"})
+            check["budget"] = self._budget(trial.lost_instead).model_dump(exclude={"disk_loss_probability"})
         if trial.after is not None:
             check["liveness"] = {"after": trial.after, "core": list(trial.core), "elide": trial.elide}
             if trial.margin_ns is not None:

@@ -55,10 +55,10 @@ OF_RUNS = (
         "Simulated time in a year in which any data could not be read although it was not lost.",
     ),
     Figure(
-        "durability.recovery_s", "repair after detection", "s",
+        "durability.repair_after_detection_s", "repair after detection", "s",
         "Simulated time from the moment at which the master knows of a missing piece until it is restored, on average.",
     ),
-    Figure("durability.repair_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
+    Figure("durability.repair_read_bytes", "read by repair in a year", "bytes", "Bytes that simulated repairs read."),
     Figure("durability.cross_rack_bytes", "  between racks", "bytes", "Bytes that repairs send between racks."),
     Figure(
         "durability.fill_ratio", "disk fill", "ratio",
@@ -123,11 +123,11 @@ def run_figures(assessment: Assessment) -> dict[str, Amount]:
         read = _over_runs([outcome.read_bytes * per_year for outcome in outcomes])
         found = {
             "durability.unavailable_s": _over_runs([outcome.unavailable_s * per_year for outcome in outcomes]),
-            "durability.repair_bytes": read,
+            "durability.repair_read_bytes": read,
             "durability.cross_rack_bytes": _over_runs([outcome.cross_rack_bytes * per_year for outcome in outcomes]),
         }
         if any(outcome.repaired_pieces for outcome in outcomes):
-            found["durability.recovery_s"] = _over_runs(
+            found["durability.repair_after_detection_s"] = _over_runs(
                 [outcome.recovery_mean_s for outcome in outcomes if outcome.repaired_pieces]
             )
         if cluster.costs.moved_tb_usd:

@@ -52,7 +52,7 @@ def estimate(loaded: Loaded, pilot_s: float = PILOT_S) -> Estimated:
     Raises ScenarioError for what is only found when the platform is built.
     """
     scenario = loaded.scenario
-    runs = scenario.runs + (1 if scenario.twin else 0)
+    runs = scenario.runs + (1 if scenario.baseline else 0)
     chunks = chunk_count(scenario.pangu) if scenario.pangu else 0
     kept_ratio = min(1.0, pilot_s * _PILOT_CHUNKS_PER_S / max(chunks, 1))
     small = _with_less_data(loaded, kept_ratio)

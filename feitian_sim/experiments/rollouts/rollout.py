@@ -40,7 +40,7 @@ from feitian_sim.scenario.rollouts import planned
 
 _KEPT = "rollout.json"
 #: A setting that :func:`_with_order` writes. The folder may be foreign, and any other key could name code or files.
-_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.orders\[[0-9]+\]|duration|sample_every)=")]
+_Order = Annotated[str, StringConstraints(pattern=r"^(dayu\.commands\[[0-9]+\]|duration|sample_every)=")]
 
 
 class Kept(BaseModel):
@@ -96,8 +96,8 @@ class Source:
         """Read the scenario. Raises ScenarioError if it is wrong, or has nothing to roll out."""
         loaded = load(self.file, (*self.overrides, *more), runs=runs, data=[self.data] if self.data else [])
         config = loaded.scenario.dayu
-        if config is None or not (config.orders or config.bare):
-            raise ScenarioError(f"{self.file}: there is nothing to roll out: add dayu.orders")
+        if config is None or not (config.commands or config.bare):
+            raise ScenarioError(f"{self.file}: there is nothing to roll out: add dayu.commands")
         return loaded
 
 
@@ -212,7 +212,7 @@ def _begun(loaded: Loaded, ask: bool) -> Kept:
     """The initial state of a new rollout."""
     config = loaded.scenario.dayu
     assert config is not None, "there is something to roll out"
-    asks = ask or config.ask
+    asks = ask or config.manual_approval
     return Kept(
         scenario=resolved_data(loaded.scenario),
         config_hash=loaded.config_hash,
@@ -225,7 +225,7 @@ def _run(source: Source, folder: Path, kept: Kept, render: Render | None, listen
     """Replay the run with all answers and commands of the operator, and store where it ends."""
     said = [*kept.orders]
     if kept.ask:
-        said += ["dayu.ask=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
+        said += ["dayu.manual_approval=true", f"dayu.answers=[{', '.join(kept.answers)}]"]
     loaded = source.load(said, runs=1 if kept.ask else None)
 
     def draw(results: Path) -> list[Path]:
@@ -267,7 +267,7 @@ def _no_way_back(kept: Kept, rollout: RolloutHistory) -> str:
     lasting = (
         release
         for release in releases
-        if not release.way_back and rollout.versions.get(release.module) == release.version
+        if not release.can_roll_back and rollout.versions.get(release.module) == release.version
     )
     return next((f"{release.module} {release.version} has no way back" for release in lasting), "")
 
@@ -298,7 +298,7 @@ def _with_order(source: Source, kept: Kept, answer: Answer) -> Kept:
     longest_ns = max([rollout.least_ns for rollout in planned(scenario, config).rollouts])
     took_ns = round(((last.ended_s or scenario.duration / SECOND) - last.began_s) * SECOND)
     orders = (
-        f"dayu.orders[{len(config.orders)}]={{{order}}}",
+        f"dayu.commands[{len(config.commands)}]={{{order}}}",
         f"duration={duration_past(scenario.duration + max(longest_ns, took_ns) * 3 // 2)}",
         # As before, so that the run is the same up to here.
         f"sample_every={format_duration(scenario.sampling_ns)}",

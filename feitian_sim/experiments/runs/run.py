@@ -33,7 +33,7 @@ from feitian_sim.scenario.custom_parts import OwnPart
 from feitian_sim.scenario.plugins import imported_beside
 from feitian_sim.scenario.subsystems import SUBSYSTEMS
 
-TWIN = "twin"
+TWIN = "baseline"
 #: Draws the figures of a results folder into it; returns the files written. Passed in from the layer above.
 Render = Callable[[Path], list[Path]]
 
@@ -47,7 +47,7 @@ class Options:
     runs: int | None = None
     output: Path = Path("results")
     data: Path | None = None
-    twin: bool | None = None
+    baseline: bool | None = None
     render: Render | None = None
     #: Called with the results before the figures are drawn.
     on_results: Callable[[Experiment], None] | None = None
@@ -96,8 +96,8 @@ def run_loaded(loaded: Loaded, options: Options, listener: Listener | None = Non
     """Run a scenario that is loaded already."""
     wall_s, began = monotonic(), Began.now()
     loaded = replace(loaded, inputs_then=loaded.inputs)
-    if options.twin is not None:
-        loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"twin": options.twin}))
+    if options.baseline is not None:
+        loaded = replace(loaded, scenario=loaded.scenario.model_copy(update={"baseline": options.baseline}))
     with building(options.output, loaded.result_name) as folder:
         records: list[RunRecord] = []
         try:
@@ -132,7 +132,7 @@ def _simulate(
     loaded: Loaded, options: Options, folder: Building, records: list[RunRecord], listener: Listener | None
 ) -> None:
     scenario = loaded.scenario
-    runs = scenario.runs + (1 if scenario.twin else 0)
+    runs = scenario.runs + (1 if scenario.baseline else 0)
     reporter = ProgressReporter(listener, runs, scenario.duration / SECOND)
     with refusing(folder.final):
         write_file(folder.path, "scenario.resolved.yaml", loaded.resolved_yaml())
@@ -143,7 +143,7 @@ def _simulate(
         with refusing(folder.final):
             write_run(folder.path / "runs" / BASE, number, done)
         records.append(done.record)
-    if scenario.twin:
+    if scenario.baseline:
         faultless = replace(loaded, scenario=scenario.model_copy(update={"faults": ()}))
         done = run_once(faultless, 0, reporter, scenario.runs)
         with refusing(folder.final):

@@ -154,7 +154,7 @@ class TuboConfig(StrictModel):
         description="A process is killed when it uses more than this many times the memory of its unit (ratio); default 1. "
         "Source: VLDB 2014 sec. 2: a process that overuses its grant is killed.",
     )
-    patience: Duration = Field(
+    allocation_timeout: Duration = Field(
         default=written("30s"),
         gt=0,
         description="How long workers wait for an allowance that does not come, and allowances for workers, before they "
@@ -171,7 +171,7 @@ class TuboConfig(StrictModel):
 class DisableConfig(StrictModel):
     """The cluster's blacklist: when the FuxiMaster disables a machine."""
 
-    marks: int = Field(
+    blacklist_votes: int = Field(
         default=3,
         ge=1,
         description="Different applications that must have put the machine on their own blacklists (count); default 3. "
@@ -196,7 +196,7 @@ class DisableConfig(StrictModel):
         description="At most this share of the machines is disabled at a time (ratio); default 0.1. Source: VLDB 2014 "
         "sec. 4.3.2 has an upper bound; the number is an assumption.",
     )
-    back_after: Duration = Field(
+    reenable_after: Duration = Field(
         default=written("1h"),
         gt=0,
         description="A machine that was disabled for its marks or its failed launches is tried again after this; "
@@ -264,7 +264,7 @@ class FuxiConfig(StrictModel):
         description="CPU time of the FuxiMaster for any other request, in time units; default 20us. Source: as of "
         "Pangu's master.",
     )
-    decisions_at_once: int = Field(
+    concurrent_decisions: int = Field(
         default=4,
         ge=1,
         description="Requests that the FuxiMaster works on at a time (count); default 4. Source: own assumption; its "

@@ -43,7 +43,7 @@ class BlacklistConfig(StrictModel):
         description="The job avoids a machine that this many of its tasks avoid, and notifies the FuxiMaster (count); default "
         "1. Source: Fuxi, VLDB 2014, sec. 4.3.2.",
     )
-    most: Ratio = Field(
+    max_share: Ratio = Field(
         default=0.1,
         description="Share of the machines that a job avoids at most; default 10%. Source: Fuxi, VLDB 2014, sec. 4.3.2, "
         "bounds the list.",
@@ -121,14 +121,14 @@ class JobConfig(StrictModel):
         description="A task behind a stream starts when this share of its producers' instances is done; default 5%. "
         "Source: Hadoop, mapreduce.job.reduce.slowstart.completedmaps.",
     )
-    stream_patience: Duration = Field(
+    stream_timeout: Duration = Field(
         default=written("30s"),
         gt=0,
         description="Producers that wait for workers for this long take them from the consumers that stream from "
         "them; default 30s. Source: Hadoop preempts reducers for maps, "
         "mapreduce.job.reducer.unconditional-preempt.delay.sec (300 s).",
     )
-    adopt_within: Duration = Field(
+    adopt_timeout: Duration = Field(
         default=written("10s"),
         gt=0,
         description="A restarted JobMaster waits this long for machines to report their workers; default 10s. Source: two "

@@ -64,16 +64,16 @@ class ServiceConfig(StrictModel):
         description="Silence after which a ServiceMaster loses its lock in Nuwa and another may take over, in time "
         "units; default 6s. Source: as fuxi.session.",
     )
-    gather: Duration = Field(
+    startup_timeout: Duration = Field(
         default=written("10s"),
         description="Partitions are first given out when all workers are there, or after this, in time units; default "
         "10s. Source: own assumption, the start of a worker.",
     )
-    adopt_within: Duration = Field(
+    adopt_timeout: Duration = Field(
         default=written("10s"),
         gt=0,
         description="A restarted ServiceMaster waits this long for machines to report their workers, in time units; default "
-        "10s. Source: as fuxi.jobs.adopt_within.",
+        "10s. Source: as fuxi.jobs.adopt_timeout.",
     )
     attempts: int = Field(
         default=4,
@@ -81,7 +81,7 @@ class ServiceConfig(StrictModel):
         description="Workers of a role that find no package and so fail the service, unless one of the role has come up "
         "before (count); default 4. Source: as fuxi.jobs.attempts.",
     )
-    look_every: Duration = Field(
+    check_every: Duration = Field(
         default=written("5s"),
         gt=0,
         description="Interval between checks for hot spots, in time units; default 5s. Source: own assumption, a little above "

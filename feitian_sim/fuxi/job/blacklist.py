@@ -16,7 +16,7 @@ class Blacklist:
 
     def __init__(self, config: BlacklistConfig, machines: int) -> None:
         self._config = config
-        self._most = max(1, int(config.most * machines))
+        self._most = max(1, int(config.max_share * machines))
         self._machines = machines
         # The machines that each instance avoids, by task and instance number.
         self._by_instance: dict[tuple[int, int], dict[int, None]] = {}

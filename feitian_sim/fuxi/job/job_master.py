@@ -55,7 +55,7 @@ class JobMaster:
         self._references = OutputReferences(self.tasks)
         self.commits = CommitTracker(self.tasks, attempt, self._references)
         self.pool = WorkerPool(self.tasks, config, attempt, delays)
-        self.streams = PipelinedEdges(self.tasks, config.stream_patience)
+        self.streams = PipelinedEdges(self.tasks, config.stream_timeout)
         self._holdings: dict[tuple[int, int], int] = {}
         self._look_ns: int | None = None
         #: Running instances adopted from an earlier JobMaster.

@@ -44,7 +44,7 @@ class JobServer(AppMasterServer):
     def __init__(self, host: ApplicationHost, cell: JobCell, plan: JobPlan) -> None:
         # A true clock: a JobMaster only measures how long instances take, and errors of the machine's clock are left out.
         clock = MachineClock(host.sim, host.machine.name, lambda: None)
-        super().__init__(host, WorkerCalls(host, cell.config), clock, cell.config.adopt_within)
+        super().__init__(host, WorkerCalls(host, cell.config), clock, cell.config.adopt_timeout)
         self._cell = cell
         self._plan = plan
         self._machines = host.datacenter.machines

@@ -27,7 +27,7 @@ class FuxiJobsLoad(PacedLoad):
         "with one ({kind: file, file: job.yaml}), a benchmark (wordcount, terasort, sort), or a "
         "user-defined class: file.py:Class, {kind: file.py:Class, ...fields}.",
     )
-    order: Literal["random", "in-turn"] = Field(
+    order: Literal["random", "round-robin"] = Field(
         default="random", description="Choice of the next job: random by weight, or in turn; default random."
     )
     time_limit: DurationDistribution | None = Field(
@@ -92,7 +92,7 @@ class FuxiTraceLoad(Load):
         "1: all ran at the same time, the maximum work the trace can imply. Source: not in the traces; "
         "in production 2.6 (VLDB 2014, table 1).",
     )
-    shortest: Duration = Field(
+    default_duration: Duration = Field(
         default=written("500ms"),
         gt=0,
         description="Duration used for tasks whose duration in the trace is 0; default 500ms. Source: half of a tick "

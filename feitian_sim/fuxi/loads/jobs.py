@@ -205,7 +205,7 @@ class FuxiJobs:
     def _begin(self, worker: int, ended: Ended) -> None:
         number = self._number
         self._number += 1
-        if self.config.order == "in-turn":
+        if self.config.order == "round-robin":
             place = number % len(self._makers)
         else:
             draw = self._choice.uniform()

@@ -119,7 +119,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "fuxi.jobs_begun_count",
+        "fuxi.jobs_offered_count",
         "",
         "Jobs that loads have submitted (fuxi.load_account).",
         total(_ACCOUNT, "begun"),
@@ -136,7 +136,7 @@ FUXI_LOAD_METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "fuxi.jobs_refused_count",
+        "fuxi.jobs_rejected_count",
         "",
         "Jobs of loads that the FuxiMaster rejected (fuxi.load_account).",
         total(_ACCOUNT, "refused"),

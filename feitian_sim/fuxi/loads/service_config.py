@@ -20,7 +20,7 @@ class FuxiServiceLoad(PacedLoad):
     warm: Duration = Field(
         default=written("20s"),
         description="Time from the start to the first request, in which the service starts, in time units; default "
-        "20s. Source: own assumption, longer than fuxi.services.gather and the start of a worker.",
+        "20s. Source: own assumption, longer than fuxi.services.startup_timeout and the start of a worker.",
     )
     popularity: Popularity = Field(
         default=written("uniform"),

@@ -154,4 +154,4 @@ def _time_ns(task: TraceTask, config: FuxiTraceLoad) -> int:
         return max(1, round(read * 1e9 / bytes_per_s(config.rate) * config.duration_scale))
     workers = _workers(task, config) or task.instances
     waves = -(-task.instances // workers) if of == "task" else 1
-    return max(1, round((task.duration_ns or config.shortest) / waves * config.duration_scale))
+    return max(1, round((task.duration_ns or config.default_duration) / waves * config.duration_scale))

@@ -67,7 +67,7 @@ class LeaderTerm:
         self._queue: deque[int] = deque()
         self._busy = 0
         machine = process.machine
-        self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.decisions_at_once, self._owner)
+        self._threads = machine.cpu.thread_pool(sim, "scheduler", machine.name, config.concurrent_decisions, self._owner)
         self._flushing = False
         self._told_ready = False
         self._wake: Timer | None = None
@@ -130,7 +130,7 @@ class LeaderTerm:
 
     def _work(self) -> None:
         config = self._config
-        while self._queue and self._busy < config.decisions_at_once:
+        while self._queue and self._busy < config.concurrent_decisions:
             ticket = self._queue.popleft()
             call, arrived_ns = self._calls[ticket]
             if call.has_expired:

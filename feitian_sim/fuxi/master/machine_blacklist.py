@@ -107,14 +107,14 @@ class Disabling:
         machine.marks = {app: at_ns for app, at_ns in machine.marks.items() if now_ns - at_ns < config.window}
         if machine.health < config.health:
             return "health"
-        return "marks" if len(machine.marks) >= config.marks else ""
+        return "marks" if len(machine.marks) >= config.blacklist_votes else ""
 
     def _stays(self, machine: MachineState, now_ns: int) -> bool:
         if machine.drained:
             return False
         if machine.why == "health":
             return machine.health < self._config.health
-        return now_ns - machine.disabled_ns < self._config.back_after
+        return now_ns - machine.disabled_ns < self._config.reenable_after
 
     def kept(self, record: DisabledRecord, now_ns: int) -> None:
         """The new blacklist is durable: apply it."""

@@ -22,7 +22,7 @@ def cache_settings(config: FuxiConfig) -> CacheSettings:
         facts=_FACTS,
         call_ns=config.call,
         retry_ns=config.retry,
-        patience_ns=config.tubo.patience,
+        patience_ns=config.tubo.allocation_timeout,
         missing_ns=config.tubo.launch_timeout,
         margin_ns=config.watch_margin,
     )

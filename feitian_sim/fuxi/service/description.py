@@ -125,7 +125,7 @@ class PartitionsConfig(StrictModel):
         description="First keys of the initial partitions, in place of keys and count, for services that "
         "subsystems submit; the first one is empty. Default: by keys and count.",
     )
-    most: int = Field(
+    max: int = Field(
         default=1000,
         ge=1,
         le=MOST_PARTITIONS,
@@ -152,8 +152,8 @@ class PartitionsConfig(StrictModel):
         if not self.bounds and self.count > self.keys:
             raise ValueError(f"{self.keys} keys cannot be cut into {self.count} partitions")
         count = len(self.first_keys())
-        if self.most < count:
-            raise ValueError(f"there are {count} initial partitions, but the maximum is {self.most}")
+        if self.max < count:
+            raise ValueError(f"there are {count} initial partitions, but the maximum is {self.max}")
         return self
 
     def first_keys(self) -> tuple[bytes, ...]:
@@ -172,7 +172,7 @@ class PartitionsConfig(StrictModel):
             float(hot.split_above),
             float(hot.move_above),
             hot.imbalance,
-            self.most,
+            self.max,
             self.split_bytes,
             float(hot.merge_below),
             len(self.first_keys()),

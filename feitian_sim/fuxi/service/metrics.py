@@ -186,7 +186,7 @@ def _owners(tables: Tables) -> Measured:
 
 SERVICE_METRICS: tuple[Metric, ...] = (
     Metric(
-        "fuxi.owners_at_once_count",
+        "fuxi.concurrent_owners_max",
         "",
         "The maximum number of workers that served one key at the same instant (fuxi.partition_loaded, fuxi.partition_unloaded). 1 "
         "when no key ever had two owners.",

@@ -58,8 +58,8 @@ class ServiceMaster:
         #: Whether workers of an earlier attempt are still being recovered; no partitions are assigned meanwhile.
         self.is_held = False
         self._gathered = False
-        self._gather_ns = now_ns + config.gather
-        self._look_ns = now_ns + config.look_every
+        self._gather_ns = now_ns + config.startup_timeout
+        self._look_ns = now_ns + config.check_every
         #: By partition: requests per second, bytes, the end of its cooldown, and the time until which it is not split
         #: because its owner found no split key.
         self.rates: dict[int, float] = {}
@@ -342,7 +342,7 @@ class ServiceMaster:
     def wake(self, now_ns: int) -> None:
         """Handle leases that have run out, and check for hot spots when it is time."""
         if now_ns >= self._look_ns:
-            self._look_ns = now_ns + self._config.look_every
+            self._look_ns = now_ns + self._config.check_every
             if not self.is_held and not self._is_calm and self._limits is not None:
                 self._relieve(now_ns)
         self._settle(now_ns)

@@ -41,7 +41,7 @@ class ServiceServer(AppMasterServer):
     def __init__(
         self, host: ApplicationHost, cell: ServiceCell, service: ServiceDescription, vectors: tuple[Vector, ...]
     ) -> None:
-        super().__init__(host, ServiceCalls(host), host.machine.clock, cell.config.adopt_within)
+        super().__init__(host, ServiceCalls(host), host.machine.clock, cell.config.adopt_timeout)
         self._cell = cell
         self._service = service
         self._vectors = vectors

@@ -51,7 +51,7 @@ class Deadlines:
 
     def of_unit(self, unit: UnitHere) -> None:
         """Note the deadlines of a unit, unless they were handled."""
-        patience_ns = self._config.patience
+        patience_ns = self._config.allocation_timeout
         for due_ns, _ in unit.revoked:
             if due_ns > self._looked_ns:
                 self.at(due_ns)

@@ -199,7 +199,7 @@ class Processes:
         return [worker for worker in app.workers.values() if worker.unit is unit]
 
     def _lose_patience(self, unit: UnitHere, now_ns: int) -> None:
-        before_ns = now_ns - self._config.patience
+        before_ns = now_ns - self._config.allocation_timeout
         while unit.waiting and unit.waiting[0].asked_ns <= before_ns:
             self._not_allowed(unit.waiting.popleft())
         if 0 <= unit.unused_ns <= before_ns:

@@ -332,7 +332,7 @@ class TuboServer:
         """Report a changed health score at once, since heartbeats may be elided."""
         score = self.core.health(*self._disks())
         if score < self._config.disable.health <= self._health:
-            self.process.later(self._config.disable.back_after, self._forget_launches)
+            self.process.later(self._config.disable.reenable_after, self._forget_launches)
         if score != self._health:
             self._health = score
             self._registration.beat()

@@ -213,4 +213,4 @@ class Tubo(Processes):
         """Return an allowance as soon as it arrives."""
         if count:
             unit.forgone += count
-            unit.forgone_until_ns = now_ns + self._config.patience
+            unit.forgone_until_ns = now_ns + self._config.allocation_timeout

@@ -20,7 +20,7 @@ class ChangesOfMembersEnd(Invariant):
     name = "replog.membership-changes-finish"
     needs = ("members",)
     claim = "with a healthy core, every change of members comes to its end"
-    remedy = "add nuwa.orders, or let disks be lost (check.budget.lost_instead)"
+    remedy = "add nuwa.commands, or let disks be lost (check.budget.disk_loss_probability)"
     when: ClassVar[When] = "liveness"
 
     def __init__(self, config: CheckConfig, recoverable: Recoverable) -> None:

@@ -38,7 +38,7 @@ class Reading:
     ) -> None:
         self._sim = sim
         self._name = name
-        self._remember_ns = config.client.remember_locations
+        self._remember_ns = config.client.location_cache_ttl
         # Read quorum of an open chunk: among this many replicas, one has everything that was acknowledged.
         self._replicas_of_open = config.replicas - config.log_file.needed(config.replicas) + 1
         self._master = master

@@ -49,11 +49,11 @@ class BlockHistory:
 
     def _run(self, number: int) -> Steps:
         config, draw, client = self.config, self._draws[number], self._clients[number]
-        for _ in range(config.turns):
+        for _ in range(config.max_opens):
             if config.stop is not None and self._sim.now >= config.stop:
                 break
             path = f"/{config.over or self.name}/f{draw.integer(config.files)}"
-            ends_well = draw.uniform() >= config.leave
+            ends_well = draw.uniform() >= config.abandon_probability
             try:
                 file = yield from self._open(client, path)
                 yield from self._use(number, file)
@@ -63,7 +63,7 @@ class BlockHistory:
                     # The client dies in the middle of a write.
                     self._sim.process(self._last_write(number, file))
                 else:
-                    yield self._sim.timeout(config.away.sample(self._pauses[number]))
+                    yield self._sim.timeout(config.abandon_duration.sample(self._pauses[number]))
                     yield from self._use(number, file)
             except SimulatedError:
                 # Another client has the file, or it cannot be reached now.

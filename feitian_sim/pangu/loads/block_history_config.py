@@ -21,7 +21,9 @@ class BlockHistoryLoad(Load):
     files: int = Field(default=2, ge=1, description="Number of files that they share (count); default 2.")
     file_size: Size = Field(default=written("64KiB"), gt=0, description="Size of each file; default 64KiB.")
     block_size: Size = Field(default=written("4KiB"), gt=0, description="Size of the blocks; default 4KiB.")
-    turns: int = Field(default=10, ge=1, description="How often each client opens a file, at most (count); default 10.")
+    max_opens: int = Field(
+        default=10, ge=1, description="How often each client opens a file, at most (count); default 10."
+    )
     operations: int = Field(
         default=10,
         ge=1,
@@ -30,14 +32,14 @@ class BlockHistoryLoad(Load):
     think: DurationDistribution = Field(
         default=written("10ms"), description="Pause of a client between operations; default 10ms."
     )
-    leave: Ratio = Field(
+    abandon_probability: Ratio = Field(
         default=0.0,
         ge=0,
         le=1,
         description="Share of turns that end as if the client had died: it forgets what is not flushed, and closes "
         "nothing. Half of these clients wake up later and resume, when another one may have the file; default 0.",
     )
-    away: DurationDistribution = Field(
+    abandon_duration: DurationDistribution = Field(
         default=written("2m"), description="For how long such a client is silent; default 2m, as pangu.writer_lease."
     )
     stop: Duration | None = Field(default=None, description="No turn starts after this time. Default: the end.")

@@ -295,7 +295,7 @@ class RepairPlanner:
         self._tried.setdefault(chunk, {}).update(dict.fromkeys(servers))
 
     def _place(self, chunk: int) -> int:
-        if self._config.order == "first-come":
+        if self._config.order == "fifo":
             return 0
         return min(self._left(chunk), len(self._queues) - 1)
 

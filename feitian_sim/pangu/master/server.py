@@ -198,7 +198,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         if self._log.is_leader:
             self._leads(self._log.epoch)
         else:
-            self._try_to_lead(self._sim.now + self._parts.config.election.give_up)
+            self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
     def deposed(self) -> None:
         """Resign the leadership of the log."""
@@ -243,7 +243,7 @@ class MasterServer(ElectedServer[LeaderTerm]):
         self.end_term()
         if self._elected_ns >= 0 and self._campaign is None and self.process.alive:
             self._elected_ns = self._sim.now
-            self._try_to_lead(self._sim.now + self._parts.config.election.give_up)
+            self._try_to_lead(self._sim.now + self._parts.config.election.resign_after)
 
     def ended(self, term: LeaderTerm) -> None:
         """Cancel the term's work in progress."""

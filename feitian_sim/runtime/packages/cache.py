@@ -46,7 +46,7 @@ class PackageCache:
         self._context = None
         if source is not None:
             peer = Peer(self._datacenter, endpoint, self._store, self._settings)
-            slots = DownloadSlots(self._datacenter.sim, self._settings.spread.at_once)
+            slots = DownloadSlots(self._datacenter.sim, self._settings.spread.parallel_downloads)
             self._context = DownloadContext(self._datacenter, endpoint, peer, slots, source, self._settings, self._store)
 
     def _forget(self) -> None:

@@ -38,7 +38,7 @@ class SpreadConfig(StrictModel):
         description="The unit of transfer, in size units: a machine forwards a piece when it has all of it; "
         "default 16MiB. Source: own assumption; Dragonfly has 4 MiB, which is four times as many events.",
     )
-    at_once: int = Field(
+    parallel_downloads: int = Field(
         default=8,
         ge=1,
         description="Pieces that a machine fetches at a time, of all packages (count); default 8. Source: own "
@@ -61,7 +61,7 @@ class SpreadConfig(StrictModel):
         description="Pieces of a package that are read from the source at a time (count); default 3. Source: as many as "
         "there are replicas.",
     )
-    forget: Duration = Field(
+    tracker_ttl: Duration = Field(
         default=written("10m"),
         gt=0,
         description="Idle time after which a tracker is dropped, in time units; default 10m. "

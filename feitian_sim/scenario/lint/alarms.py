@@ -24,7 +24,7 @@ _RULES: KeyPath = ("shennong", "rules")
 #: Metrics that are never above 1.
 _SHARES = tuple(name for name in FIGURES if name.endswith("_ratio") and name != "machine.slowdown_ratio")
 #: The keys of rules that name a metric.
-_FIGURES = ("figure", "over", "load")
+_FIGURES = ("metric", "over", "load")
 
 
 def _rules(draft: Draft) -> Sequence[RuleOptions]:
@@ -42,11 +42,11 @@ def rules_have_figures(draft: Draft) -> Iterator[Problem]:
                 known = [*FIGURES, *(name for name in GAUGES if _is_given(name, parts))]
                 message = f"no process reports the metric {figure!r}{suggestion(figure, known)}"
                 yield draft.problem((*_RULES, place, key), message)
-            elif subject_of(figure) not in ("machine", subject_of(rule.figure)):
-                message = f"{figure} is of each {subject_of(figure)}, and {rule.figure} of each {subject_of(rule.figure)}"
+            elif subject_of(figure) not in ("machine", subject_of(rule.metric)):
+                message = f"{figure} is of each {subject_of(figure)}, and {rule.metric} of each {subject_of(rule.metric)}"
                 yield draft.problem((*_RULES, place, key), f"{message}: name one of the same, or of machines")
-        if rule.group == "role" and subject_of(rule.figure) != "process":
-            message = f"{rule.figure} is of each {subject_of(rule.figure)}, which has no role: group by machine or rack"
+        if rule.group == "role" and subject_of(rule.metric) != "process":
+            message = f"{rule.metric} is of each {subject_of(rule.metric)}, which has no role: group by machine or rack"
             yield draft.problem((*_RULES, place, "group"), message)
 
 
@@ -83,17 +83,17 @@ def rules_silence_others(draft: Draft) -> Iterator[Problem]:
         if rule.name in names[:place]:
             first = draft.source.value((*_RULES, names.index(rule.name), "name"))
             yield draft.problem((*_RULES, place, "name"), f"another rule is called {rule.name!r}, at {first}")
-        for number, name in enumerate(rule.silences):
+        for number, name in enumerate(rule.inhibits):
             if name not in names:
                 message = f"there is no rule {name!r} to silence{suggestion(name, names)}"
-                yield draft.problem((*_RULES, place, "silences", number), message)
+                yield draft.problem((*_RULES, place, "inhibits", number), message)
     try:
         TopologicalSorter(silencers(rules)).prepare()
     except CycleError as error:
         # Each rule inhibits the next.
         circle = error.args[1]
         message = f"rules silence each other in a circle, {' -> '.join(circle)}: take one of them out of silences"
-        yield draft.problem((*_RULES, names.index(circle[0]), "silences"), message)
+        yield draft.problem((*_RULES, names.index(circle[0]), "inhibits"), message)
 
 
 def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
@@ -106,10 +106,10 @@ def rules_have_subjects(draft: Draft) -> Iterator[Problem]:
     processes = [process_name(role, machine) for role, machines in running.items() for machine in machines]
     subjects = {"machine": there.machines, "disk": there.disks, "process": processes}
     for place, rule in rules:
-        names = subjects[subject_of(rule.figure)]
+        names = subjects[subject_of(rule.metric)]
         if not any(selects(rule.where, name) for name in names):
             message = (
-                f"{rule.where!r} matches no {subject_of(rule.figure)}; machines are {there.machines[0]} to "
+                f"{rule.where!r} matches no {subject_of(rule.metric)}; machines are {there.machines[0]} to "
                 f"{there.servers[-1]}, and * stands for any letters"
             )
             yield draft.problem((*_RULES, place, "where"), message)
@@ -119,10 +119,10 @@ def rules_mean_faults(draft: Draft) -> Iterator[Problem]:
     """The faults that a rule is meant to detect are existing kinds, or a bad release."""
     kinds = [*(str(branch.tag) for branch in branches(FaultConfig)), BAD_RELEASE]
     for place, rule in enumerate(_rules(draft)):
-        for number, kind in enumerate(rule.means):
+        for number, kind in enumerate(rule.detects):
             if kind not in kinds:
                 message = f"there is no kind of fault {kind!r}{suggestion(kind, kinds)}"
-                yield draft.problem((*_RULES, place, "means", number), message)
+                yield draft.problem((*_RULES, place, "detects", number), message)
 
 
 def rule_set_has_rules(draft: Draft) -> Iterator[Problem]:
@@ -138,9 +138,9 @@ def rules_can_fire(draft: Draft) -> Iterator[Problem]:
     """The threshold of a ratio is at most 1."""
     for place, rule in enumerate(_rules(draft)):
         key = "above" if rule.above is not None else "below"
-        limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.figure in _SHARES else 0
+        limit = rule.limits()[0] if isinstance(rule, ThresholdRule) and rule.metric in _SHARES else 0
         if limit > 1:
-            message = f"{rule.figure} is a share of 100% at most, and {limit:g} is {100 * limit:g}%"
+            message = f"{rule.metric} is a share of 100% at most, and {limit:g} is {100 * limit:g}%"
             yield draft.problem((*_RULES, place, key), f"{message}: write {limit:g}%" if limit <= 100 else message)
 
 

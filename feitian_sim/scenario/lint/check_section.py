@@ -66,9 +66,9 @@ def check_is_possible(draft: Draft) -> Iterator[Problem]:
     # The default is lowered to pangu.replicas when the checker is built.
     if pangu.replicas < budget.replicas != BudgetConfig().replicas:
         yield draft.problem(("check", "budget", "replicas"), f"more than pangu.replicas, {pangu.replicas}")
-    traded = min(map(budget.down_of, log_sizes(scenario).values()), default=0) if budget.lost_instead else 0
+    traded = min(map(budget.down_of, log_sizes(scenario).values()), default=0) if budget.disk_loss_probability else 0
     if budget.disks_lost + traded > pangu.tolerated_losses:
-        key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "lost_instead"
+        key = "disks_lost" if budget.disks_lost > pangu.tolerated_losses else "disk_loss_probability"
         yield draft.problem(
             ("check", "budget", key),
             f"the budget loses the disks of {budget.disks_lost + traded} machines, and pangu.replicas and "

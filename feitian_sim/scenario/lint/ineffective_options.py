@@ -170,10 +170,11 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(HistoryLoad, "operations until_answered think",
          lambda load, scenario: load.script is not None and scenario.check is None,
          "with a script, which gives the operations and their times"),
-    Rule(FuxiJobsLoad, "jobs.*.weight", lambda load, _: load.order == "in-turn", "with order: in-turn; use random"),
+    Rule(FuxiJobsLoad, "jobs.*.weight", lambda load, _: load.order == "round-robin",
+         "with order: round-robin; use random"),
     Rule(FuxiTraceLoad, "rate", lambda load, _: FORMATS[load.format].duration_of != "bytes",
          "on this format, which has durations: use duration_scale"),
-    Rule(FuxiTraceLoad, "shortest", lambda load, _: FORMATS[load.format].duration_of == "bytes",
+    Rule(FuxiTraceLoad, "default_duration", lambda load, _: FORMATS[load.format].duration_of == "bytes",
          "on this format, which has no durations: use rate"),
     Rule(FuxiTraceLoad, "instances_per_worker", lambda load, _: FORMATS[load.format].duration_of != "task",
          "on this format, which does not have the durations of whole tasks"),
@@ -183,7 +184,7 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(ScheduleConfig, "preemption", lambda schedule, _: not schedule.preempts, "while preempts is false"),
     Rule(ScheduleConfig, "reclaim_every", lambda schedule, _: not schedule.reclaims or schedule.fairness == "fifo",
          "while reclaims is false or fairness is fifo: no workers are reclaimed"),
-    Rule(BlacklistConfig, "task_after job_after most", lambda blacklist, _: not blacklist.enabled,
+    Rule(BlacklistConfig, "task_after job_after max_share", lambda blacklist, _: not blacklist.enabled,
          "while enabled is false"),
     Rule(TaskConfig, "time", lambda task, _: task.times, "when times is set: set only one of them"),
     Rule(TaskConfig, "time times rate output.bytes output.ratio", lambda task, _: task.program is not None,
@@ -195,9 +196,10 @@ RULES: tuple[Rule[Scenario], ...] = (
     Rule(SpreadConfig, "uploads seeds", lambda spread, _: not spread.peers,
          "while peers is false: each machine reads the whole package from the source"),
     # Faults
-    Rule(RackPowerLoss, "replace_after", lambda fault, _: not fault.not_returning,
-         "while not_returning is 0: every machine comes back with the power"),
-    Rule(ClusterBrownout, "dark_for", lambda fault, _: not fault.dark, "while dark is 0: no machine loses power"),
+    Rule(RackPowerLoss, "replace_after", lambda fault, _: not fault.machine_loss_probability,
+         "while machine_loss_probability is 0: every machine comes back with the power"),
+    Rule(ClusterBrownout, "power_loss_duration", lambda fault, _: not fault.power_loss_probability,
+         "while power_loss_probability is 0: no machine loses power"),
 )
 # fmt: on
 

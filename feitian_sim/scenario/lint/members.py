@@ -1,4 +1,4 @@
-"""Checks of ``nuwa.orders``: each change of members is possible after those before it."""
+"""Checks of ``nuwa.commands``: each change of members is possible after those before it."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ def members_can_change(draft: Draft) -> Iterator[Problem]:
         return
     if scenario.dayu is not None:
         text = "Dayu decides where Nuwa's servers run: use the operation machine-decommission, which replaces a server"
-        yield draft.problem(("nuwa", "orders" if nuwa.orders else "replace_lost_every"), text)
+        yield draft.problem(("nuwa", "commands" if nuwa.commands else "replace_lost_every"), text)
         return
     members = list(roles(scenario).get(NUWA_ROLE, ()))
     used = set(members)
     able = dict.fromkeys(machine_of(disk) for disk in places(scenario.cluster, {}).disks)
-    if nuwa.replace_lost_every is not None and not set(able) - used - {order.joining for order in nuwa.orders}:
+    if nuwa.replace_lost_every is not None and not set(able) - used - {order.joining for order in nuwa.commands}:
         yield draft.problem(
             ("nuwa", "replace_lost_every"), "no machine is left for a new server: add machines with disks"
         )
-    for position, order in sorted(enumerate(nuwa.orders), key=lambda entry: entry[1].at):
-        path, free = ("nuwa", "orders", position), tuple(name for name in able if name not in used)
+    for position, order in sorted(enumerate(nuwa.commands), key=lambda entry: entry[1].at):
+        path, free = ("nuwa", "commands", position), tuple(name for name in able if name not in used)
         if order.at >= scenario.duration:
             text = f"at {format_duration(order.at)} the simulation is over: it lasts {format_duration(scenario.duration)}"
             yield draft.problem((*path, "at"), text)

@@ -22,9 +22,9 @@ _CRASHES = ("process.restarts_count", "process.up", "process.responding")
 #: For each key of a release that states a defect, the metrics of its process or machine that show it.
 _SYMPTOMS = {
     "errors": ("process.failed_answers_ratio",),
-    "understands": ("process.failed_answers_ratio",),
+    "compatible_with": ("process.failed_answers_ratio",),
     "damaged": ("process.failed_calls_ratio",),
-    "answer_delay": ("process.answer_s",),
+    "response_delay": ("process.answer_s",),
     "crash_after": _CRASHES,
     "memory": ("process.memory_bytes", "machine.memory_used_ratio", *_CRASHES),
 }
@@ -61,12 +61,14 @@ def releases_are_possible(draft: Draft) -> Iterator[Problem]:
 def care_names_roles(draft: Draft) -> Iterator[Problem]:
     """``at_once`` names only roles that Dayu installs."""
     config = draft.scenario.dayu
-    if config is None or not config.care.at_once or not _is_sound(draft):
+    if config is None or not config.strategy.max_unavailable or not _is_sound(draft):
         return
     names = [role.name for role in dayu_roles(draft.scenario)]
-    for name in config.care.at_once:
+    for name in config.strategy.max_unavailable:
         if name not in names:
-            yield draft.problem(("dayu", "care", "at_once", name), f"there is no role {name!r}{suggestion(name, names)}")
+            yield draft.problem(
+                ("dayu", "strategy", "max_unavailable", name), f"there is no role {name!r}{suggestion(name, names)}"
+            )
 
 
 def rollouts_are_possible(draft: Draft) -> Iterator[Problem]:
@@ -83,10 +85,10 @@ def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
         return
     for order, last in plans.too_soon:
         message = (
-            f"Dayu rejects this unless the rollout of dayu.orders[{last.order}] ends early: that takes "
+            f"Dayu rejects this unless the rollout of dayu.commands[{last.order}] ends early: that takes "
             f"{format_duration(last.least_ns)} at least"
         )
-        yield draft.problem(("dayu", "orders", order, "at"), message)
+        yield draft.problem(("dayu", "commands", order, "at"), message)
     duration = draft.scenario.duration
     for rollout in plans.rollouts if draft.sound(("duration",)) else ():
         if rollout not in plans.cut_short and rollout.at_ns + rollout.least_ns >= duration:
@@ -94,7 +96,7 @@ def rollouts_have_ended(draft: Draft) -> Iterator[Problem]:
                 f"the rollout cannot end in time: it takes {format_duration(rollout.least_ns)} at least, and the "
                 f"simulation lasts {format_duration(duration)}"
             )
-            yield draft.problem(("dayu", "orders", rollout.order, "at"), message)
+            yield draft.problem(("dayu", "commands", rollout.order, "at"), message)
 
 
 def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
@@ -119,24 +121,24 @@ def gates_can_see_defects(draft: Draft) -> Iterator[Problem]:
         seeing = [rule for rule in rules if _can_see(rule, figures, batches)]
         if shennong is None or not seeing:
             message = (
-                f"no gate can see an alarm for the defect of {name}, so dayu.care.on_alarm will not stop it: add a rule "
-                f"to shennong.rules that watches {figures[0]} of {release.role or batches[-1].role}"
+                f"no gate can see an alarm for the defect of {name}, so dayu.strategy.on_alarm will not stop it: "
+                f"add a rule to shennong.rules that watches {figures[0]} of {release.role or batches[-1].role}"
             )
             yield draft.problem(path, message)
             continue
-        needed_ns = min((rule.period or shennong.period) + rule.held for rule in seeing)
+        needed_ns = min((rule.period or shennong.period) + rule.for_ for rule in seeing)
         if batches[0].soak_ns < needed_ns:
-            key = "canary_for" if config.care.canary else "soak"
+            key = "canary_duration" if config.strategy.canary else "soak"
             message = (
                 f"the first gate of {name} opens after {format_duration(batches[0].soak_ns)}, and shennong.rules may "
-                f"need {format_duration(needed_ns)} (period + held) to raise an alarm: raise dayu.care.{key}"
+                f"need {format_duration(needed_ns)} (period + for) to raise an alarm: raise dayu.strategy.{key}"
             )
-            written = ("dayu", "care", key)
+            written = ("dayu", "strategy", key)
             yield draft.problem(written if written in draft.source.values else path, message)
 
 
 def _has_defect(release: PackageConfig, key: str) -> bool:
-    return release.understands is not None if key == "understands" else bool(getattr(release, key))
+    return release.compatible_with is not None if key == "compatible_with" else bool(getattr(release, key))
 
 
 def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batch]) -> bool:
@@ -147,7 +149,7 @@ def _can_see(rule: RuleOptions, figures: Collection[str], batches: Sequence[Batc
         # These may show the defect in other processes of the same machine.
         return True
     subjects = (
-        f"{batch.role}@{machine}" if subject_of(rule.figure) == "process" else machine
+        f"{batch.role}@{machine}" if subject_of(rule.metric) == "process" else machine
         for batch in batches
         for machine in batch.machines
     )
@@ -165,14 +167,14 @@ def _is_sound(draft: Draft) -> bool:
 
 def _place(draft: Draft, order: int, refused: PlanRefused) -> KeyPath:
     """The key that a rejection is about; the command itself if the scenario does not have that key."""
-    config, ordered = draft.scenario.dayu, ("dayu", "orders", order)
+    config, ordered = draft.scenario.dayu, ("dayu", "commands", order)
     assert config is not None, "there are orders"
     where, *rest = refused.key
     path: KeyPath = (*ordered, *refused.key)
-    if where == "care":
+    if where == "strategy":
         path = ("dayu", *refused.key)
     elif where == "releases":
-        versions = getattr(config.orders[order], "versions", {})
+        versions = getattr(config.commands[order], "versions", {})
         found = [(release.module, release.version) for release in config.releases]
         wanted = rest[0], versions.get(rest[0], "")
         path = ("dayu", "releases", found.index(wanted)) if wanted in found else ordered

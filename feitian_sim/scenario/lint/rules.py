@@ -372,7 +372,7 @@ def _kind_problem(draft: Draft, metric: str) -> str:
         found = [str(getattr(fault, "kind", type(fault).__name__)) for fault in scenario.faults]
         # A scenario may expect no false alarms of a rule even if the rule's kind of fault does not occur.
         watch = scenario.configured().get("shennong") if draft.sound(("shennong",)) else None
-        found += [kind for rule in watch.rules for kind in rule.means] if watch is not None else []
+        found += [kind for rule in watch.rules for kind in rule.detects] if watch is not None else []
         section, key, names = "faults", "faults", list(dict.fromkeys(found))
     if kind in names or not draft.sound((section,)):
         return ""

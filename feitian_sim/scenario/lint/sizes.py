@@ -1,8 +1,8 @@
 """Checks of sizes against hard limits: of a message, a chunk, a log record, a file of Nuwa.
 
 :func:`_limits` lists each size of a scenario with its limit. A size that always exceeds its limit is an error; a
-distribution that sometimes does is a warning. Replies are not limited by ``kuafu.largest``, so pages and reads are not
-listed. Pangu splits writes of files and of blocks itself.
+distribution that sometimes does is a warning. Replies are not limited by ``kuafu.max_message_size``, so pages and reads
+are not listed. Pangu splits writes of files and of blocks itself.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ def drawn_sizes_are_within_limits(draft: Draft) -> Iterator[Problem]:
 def _limits(draft: Draft) -> Iterator[SizeLimit]:
     if not has_size_limits(draft, "nuwa"):
         return
-    yield message_limit(draft, ("kuafu", "largest"), "even a request without data", SMALL_MESSAGE_BYTES)
+    yield message_limit(draft, ("kuafu", "max_message_size"), "even a request without data", SMALL_MESSAGE_BYTES)
     for where, load in draft.items("load"):
         yield from _of_load(draft, where, load)
 

@@ -20,9 +20,9 @@ from feitian_sim.scenario.source.schema_walk import annotation_of, branches
 #: must not round to 0 ns. Source: own assumption, shorter than any message takes by default.
 MIN_PERIOD_NS = MICROSECOND
 #: Positive durations that are amounts; no timer is derived from them.
-AMOUNTS = ("least_deviation", "shortest", "delay", "offset", "by")
+AMOUNTS = ("min_std_deviation", "default_duration", "delay", "offset", "by")
 #: Timeout keys: a call must be answered within them, as within every ``*_deadline``.
-_TIMEOUTS = ("deadline", "timeout", "election_timeout", "call", "session", "lease", "patience")
+_TIMEOUTS = ("deadline", "timeout", "election_timeout", "call", "session", "lease", "node_timeout", "allocation_timeout")
 
 
 def is_positive_duration(field: FieldInfo) -> bool:

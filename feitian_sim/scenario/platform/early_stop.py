@@ -25,7 +25,7 @@ class Evidence:
         self._checker = checker
         self._loads = [load for load in loads if isinstance(load, Finite)]
         self._first_ns = healed_ns + config.quiet
-        self._every_ns = config.look_every
+        self._every_ns = config.check_every
 
     def next_look_ns(self, now_ns: int) -> int:
         """The time of the next poll."""
@@ -42,7 +42,7 @@ def evidence(sim: Simulation, scenario: Scenario, checker: Checker, loads: Seque
     check = scenario.check
     if check is None or check.liveness is None or check.end_early is None:
         return None
-    if sim.stream("check", "", "end").uniform() < check.end_early.whole:
+    if sim.stream("check", "", "end").uniform() < check.end_early.full_run_share:
         return None
     bound_ns = check.liveness.after + check.converge
     begun = [load for load, line in zip(loads, scenario.load, strict=True) if _start_ns(line) < bound_ns]

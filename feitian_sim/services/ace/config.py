@@ -41,7 +41,7 @@ class HealthConfig(StrictModel):
         ge=1,
         description="Checks in a row that must fail until it gets none (count); default 3. Source: fall of HAProxy.",
     )
-    refusals: bool = Field(
+    mark_down_on_error: bool = Field(
         default=True,
         description="Whether an instance that rejects a request gets none until it has passed its checks again; default "
         "true. Source: on-error mark-down of HAProxy; AWS's load balancers do not.",
@@ -136,7 +136,7 @@ class ScaleConfig(StrictModel):
         description="Shortest time over which cpu and requests are averaged, in time units; default 15s. Source: "
         "--metric-resolution in the manifest of Kubernetes' metrics-server.",
     )
-    at_once: bool = Field(
+    immediate: bool = Field(
         default=False,
         description="Whether routers report each request that starts or ends, so that the number follows at once; "
         "default false: at each of their reports.",
@@ -202,7 +202,7 @@ class VersionConfig(StrictModel):
     errors: Ratio = Field(
         default=0.0, description="Share of its requests that it answers with the error 500 (ratio); default 0."
     )
-    slower: float = Field(default=1.0, gt=0, description="Factor by which its steps compute longer (ratio); default 1.")
+    slowdown: float = Field(default=1.0, gt=0, description="Factor by which its steps compute longer (ratio); default 1.")
     pages: Mapping[str, PageConfig] = Field(
         default={}, description="Pages that are new or different in it; default none."
     )

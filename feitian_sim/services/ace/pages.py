@@ -86,7 +86,7 @@ class PageConfig(StrictModel):
         description="Size of the answer, in size units; default 30kB. Source: median of a page's HTML, HTTP Archive.",
     )
 
-    sends: bool = Field(
+    side_effects: bool = Field(
         default=False,
         description="Whether it has a side effect that no step shows, such as sending mail; default false.",
     )
@@ -94,7 +94,7 @@ class PageConfig(StrictModel):
     @property
     def writes(self) -> bool:
         """Whether the page has side effects, so that it must not be executed twice for one request."""
-        return self.sends or any(
+        return self.side_effects or any(
             isinstance(step, WriteRowStep)
             or (
                 isinstance(step, TransactionStep)

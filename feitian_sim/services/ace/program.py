@@ -87,7 +87,7 @@ class ApplicationServer:
         self._version = config.version(version)
         self._pages = config.pages_of(version)
         self._endpoint = endpoint = instance.endpoint(PAGE_PORT)
-        self._steps = PageSteps(instance, endpoint, name, self._version.slower, backends)
+        self._steps = PageSteps(instance, endpoint, name, self._version.slowdown, backends)
         self._errors = self._sim.stream("ace.pages", f"{name}.{instance.boot}", "errors")
         self._busy = 0
         self._threads = instance.machine.cpu.thread_pool(self._sim, "application", name, config.threads, self._owner)

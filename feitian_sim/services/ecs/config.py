@@ -90,7 +90,7 @@ class HostsConfig(StrictModel):
         "elsewhere, in time units; default 12s. Source: above a failover of the masters.",
     )
 
-    vacate_within: Duration = Field(
+    evacuation_timeout: Duration = Field(
         default=written("10m"),
         gt=0,
         description="Time in which the instances of a host must have moved away before its process is stopped; what is "
@@ -129,7 +129,7 @@ class MigrationConfig(StrictModel):
         ge=1,
         description="Maximum rounds before the instance is stopped anyway (count); default 29. Source: Xen.",
     )
-    most_sent: float = Field(
+    max_transfer_ratio: float = Field(
         default=3.0,
         ge=1,
         description="Multiple of its memory size sent before the instance is stopped anyway (ratio); default 3. Source: "

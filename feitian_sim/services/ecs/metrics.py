@@ -172,7 +172,7 @@ METRICS: tuple[Metric, ...] = (
         headline=True,
     ),
     Metric(
-        "ecs.refused_cores_ratio",
+        "ecs.rejected_cores_ratio",
         "ratio",
         "vCPUs of the instances that were rejected because no host had room, as a share of all that were "
         "requested by loads (ecs.instance_requested).",
@@ -267,7 +267,7 @@ METRICS: tuple[Metric, ...] = (
         category="total",
     ),
     Metric(
-        "ecs.refused_count",
+        "ecs.rejected_count",
         "",
         "Requests of loads for an instance that were rejected because no host had room (ecs.instance_requested with "
         "OperationDenied.NoStock). Each retry of a user counts.",
@@ -297,7 +297,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "ecs.sold_cores_ratio",
+        "ecs.allocated_cores_ratio",
         "ratio",
         "Mean share of the hosts' vCPUs allocated to instances, after the warm-up (ecs.sampled: sold_cores / "
         "cores). vCPUs are cores times ecs.hosts.oversubscription.",
@@ -306,7 +306,7 @@ METRICS: tuple[Metric, ...] = (
         category="share",
     ),
     Metric(
-        "ecs.sold_memory_ratio",
+        "ecs.allocated_memory_ratio",
         "ratio",
         "Mean share of the hosts' memory that instances have, after the warm-up (ecs.sampled: sold_memory_bytes / "
         "memory_bytes).",

@@ -188,7 +188,7 @@ class EcsCell:
         finder = self._finders.get(operator)
         if finder is None:
             finder = self._finders[operator] = LeaderFinder(operator, self._election.directory_on(operator.machine))
-        call = partial(finder.call, VacateHost(machine, is_back), 2 * self.config.hosts.vacate_within)
+        call = partial(finder.call, VacateHost(machine, is_back), 2 * self.config.hosts.evacuation_timeout)
         send_until_answered(operator.owner, call, SECOND, lambda _: done())
 
     # Interface for other packages

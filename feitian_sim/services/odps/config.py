@@ -168,7 +168,7 @@ class OdpsConfig(StrictModel):
         description="Instances of each stage that reads earlier stages (count), whatever it gets; default: by "
         "exchange_split. Source: Spark, spark.sql.shuffle.partitions, which is 200.",
     )
-    most_instances: int = Field(
+    max_instances: int = Field(
         default=1111,
         ge=1,
         description="Maximum instances of a stage that reads earlier stages (count); default 1111. Source: MaxCompute, "

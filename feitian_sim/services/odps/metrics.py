@@ -112,7 +112,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "odps.failed_statements",
+        "odps.statements_failed_count",
         "",
         "Statements after the warm-up that were dropped or ended with an error, invalid ones included (odps.statement, "
         "workloads.dropped).",

@@ -57,7 +57,7 @@ class JobBuilder:
                     int(stages[source.stage].bytes_estimate) for source in taken if source.exchange == "shuffle"
                 )
                 wanted = -(-dealt_bytes // self._config.exchange_split)
-                found[stage.name] = min(self._config.most_instances, max(1, wanted))
+                found[stage.name] = min(self._config.max_instances, max(1, wanted))
         return found
 
     def costs(self, plan: QueryPlan, tables: Mapping[str, StoredTable]) -> dict[Stage, StageCost]:

@@ -77,7 +77,7 @@ def _lint_loads(
             pending += _sources(draft, path, load)
         except (ScenarioError, SqlError, UnicodeDecodeError) as error:
             yield draft.problem((*path, "file"), f"the statements of {load.file} cannot be read: {error}")
-    ordered = len(loads) == 1 and loads[0][1].order == "in-turn"
+    ordered = len(loads) == 1 and loads[0][1].order == "round-robin"
     while True:
         known = len(tables)
         failed: list[tuple[_Source, SqlError]] = []

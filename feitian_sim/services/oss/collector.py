@@ -139,7 +139,7 @@ class Collector:
         records = yield from self._read(path)
         living = yield from self._living(path, records)
         size_bytes, living_bytes = total_bytes(records), sum([piece.size_bytes for _, piece, _ in living])
-        if row is not None and living_bytes >= self._config.living_below * size_bytes > 0:
+        if row is not None and living_bytes >= self._config.rewrite_threshold * size_bytes > 0:
             # Less was deleted than was counted, or the count was lost with its server.
             yield from self._space.correct(path, size_bytes, size_bytes - living_bytes - row["deleted"])
             yield from self._notes.remove(path)

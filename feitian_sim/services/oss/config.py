@@ -10,7 +10,7 @@ from feitian_sim.kernel import Bandwidth, Duration, Ratio, Size, StrictModel, wr
 class SpaceConfig(StrictModel):
     """Reclamation of the space of deleted objects."""
 
-    living_below: Ratio = Field(
+    rewrite_threshold: Ratio = Field(
         default=written("50%"),
         ge=0,
         le=1,
@@ -107,7 +107,7 @@ class OssConfig(StrictModel):
         description="Block size of larger objects, whose blocks are read whole, in size units; default 1MiB. "
         "Source: own assumption: a disk reads it in about the time of a seek.",
     )
-    smallest_part: Size = Field(
+    min_part_size: Size = Field(
         default=written("100KiB"),
         description="Minimum size of every part of a multipart upload but the last, in size units; default 100KiB. "
         "Source: the limits of the real service.",
@@ -123,7 +123,7 @@ class OssConfig(StrictModel):
         description="Speed at which one core computes the entity tag of what is written, in bytes per time; default "
         "600MB/s. Source: MD5 by openssl speed on cores of about 3 GHz.",
     )
-    remember_buckets: Duration = Field(
+    bucket_cache_ttl: Duration = Field(
         default=written("2s"),
         gt=0,
         description="TTL of a server's cached bucket metadata, in time units; default 2s. Deleting a bucket "
@@ -138,6 +138,6 @@ class OssConfig(StrictModel):
     def _blocks_share_files(self) -> OssConfig:
         if self.small > self.shared_file:
             raise ValueError("small must not be above shared_file: an object lies in one file")
-        if self.client.part < self.smallest_part:
-            raise ValueError("client.part must not be below smallest_part: no part of an upload would be taken")
+        if self.client.part < self.min_part_size:
+            raise ValueError("client.part must not be below min_part_size: no part of an upload would be taken")
         return self

@@ -6,7 +6,7 @@
 - files, by file: a shared file, its size when it is full, and how much of it was deleted
 - unfinished, by file or upload: work that a server has started, and that others finish if it dies
 
-A server caches a bucket for a short time (``remember_buckets``). So a change of a bucket takes effect everywhere after
+A server caches a bucket for a short time (``bucket_cache_ttl``). So a change of a bucket takes effect everywhere after
 this time, and is acknowledged then. A write that took longer checks the bucket again.
 """
 

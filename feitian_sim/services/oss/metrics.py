@@ -100,7 +100,8 @@ METRICS: tuple[Metric, ...] = (
         "oss.available_ratio",
         "ratio",
         "Share of the time after the warm-up for which the most recent request of a load did not fail (see "
-        "oss.errors_count) and did not hang until the end of the run: for over 1 s and ten times the median latency. "
+        "oss.operations_failed_count) and did not hang until the end of the run: for over 1 s and ten times the "
+        "median latency. "
         'Source: user-uptime, Hauer et al., "Meaningful Availability", NSDI 2020.',
         _measured(LoadRequests.availability),
         label="OSS error-free time",
@@ -168,7 +169,7 @@ METRICS: tuple[Metric, ...] = (
         better="higher",
     ),
     Metric(
-        "oss.errors_count",
+        "oss.operations_failed_count",
         "",
         f"Requests of loads after the warm-up that were dropped, or ended with one of {', '.join(_FAILURES)} "
         "(oss.operation, workloads.dropped). The table oss.errors has all codes.",

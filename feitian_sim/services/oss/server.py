@@ -85,7 +85,7 @@ class OssServer:
         endpoint = self.process.endpoint
         pangu = self._stores.pangu_client(endpoint, f"oss-{name}", "online")
         background = self._stores.pangu_client(endpoint, f"oss-{name}-background", "background")
-        index = Index(sim, self._stores.table_client(endpoint), name, config.remember_buckets)
+        index = Index(sim, self._stores.table_client(endpoint), name, config.bucket_cache_ttl)
         notes = Notes(sim, owner, index, config.space)
         space = Space(sim, index, notes, pangu, config.space, self._use)
         files = DataFiles(sim, pangu, notes, space, config, name, self._stores.table_timeout_ns)

@@ -136,7 +136,7 @@ class Space:
         """Rewrite a shared file if little of it is live. A failed check is retried, since it may have no note."""
         try:
             row: Any = yield from self._index.tables.get(FILES, (path,))
-            if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.living_below:
+            if row is not None and row["size"] and 1 - row["deleted"] / row["size"] < self._config.rewrite_threshold:
                 yield from self.rewrite(path)
         except SimulatedError:
             self._notes.later(self._config.collect_every, self._notes.run, self.look_at(path))

@@ -192,7 +192,7 @@ class Uploads:
             if part is None or part.etag != etag:
                 raise OssError(INVALID_PART, f"there is no part {number} with the entity tag {etag}")
             chosen.append(part)
-        smallest_bytes = self._config.smallest_part
+        smallest_bytes = self._config.min_part_size
         if any(part.size_bytes < smallest_bytes for part in chosen[:-1]):
             raise OssError(ENTITY_TOO_SMALL, f"every part but the last has {smallest_bytes} bytes at least")
         return chosen

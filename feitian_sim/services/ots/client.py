@@ -86,7 +86,7 @@ class TableClient:
 
         If not, it was applied before, by another client or by an attempt whose answer was lost. ``final``: if the
         condition fails, the write is never applied later; all other attempts get the error
-        :data:`~.row_requests.REFUSED_BEFORE`. Partitions deduplicate requests for ``ots.storage.remember``.
+        :data:`~.row_requests.REFUSED_BEFORE`. Partitions deduplicate requests for ``ots.storage.dedup_window``.
         """
         (code,) = yield from self._wait(self.rows.write, table, [write], request=request, final=final)
         if code == DONE_BEFORE:

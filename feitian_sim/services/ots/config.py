@@ -107,7 +107,7 @@ class OtsConfig(StrictModel):
     tables: tuple[TableConfig, ...] = Field(
         default=(), max_length=MOST_TABLES, description="Tables that exist from the start; default none."
     )
-    most: int = Field(
+    max_partitions: int = Field(
         default=1000,
         ge=1,
         le=MOST_PARTITIONS,
@@ -143,9 +143,9 @@ class OtsConfig(StrictModel):
 
     @model_validator(mode="after")
     def _repeats_are_known(self) -> OtsConfig:
-        if self.client.timeout > self.storage.remember:
+        if self.client.timeout > self.storage.dedup_window:
             raise ValueError(
-                "client.timeout must be at most storage.remember: a write that is repeated later would be done twice"
+                "client.timeout must be at most storage.dedup_window: a write that is repeated later would be done twice"
             )
         return self
 

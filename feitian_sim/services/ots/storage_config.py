@@ -66,7 +66,7 @@ class StorageConfig(StrictModel):
         description="Full memtables in memory at which writes stall (count); default 2. Source: "
         "max_write_buffer_number of RocksDB.",
     )
-    remember: Duration = Field(
+    dedup_window: Duration = Field(
         default=written("2m"),
         gt=0,
         description="Deduplication window: how long a partition remembers a write, so that a retry is not executed again, "

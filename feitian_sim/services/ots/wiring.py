@@ -158,7 +158,7 @@ def _described(config: OtsConfig, bounds: tuple[bytes, ...]) -> ServiceDescripti
     }
     partitions = {
         "bounds": bounds,
-        "most": max(config.most, len(bounds)),
+        "max": max(config.max_partitions, len(bounds)),
         "split_bytes": format_size(config.split_bytes),
         "hot": config.hot,
     }

@@ -83,11 +83,11 @@ class ReplicationConfig(StrictModel):
         "default flushed. Source: MySQL's relay log with sync_relay_log=1; received is what semi-synchronous "
         "replication asks for.",
     )
-    silent_after: Duration = Field(
+    standby_timeout: Duration = Field(
         default=written("10s"),
         gt=0,
         description="Timeout of the standby's acknowledgement, after which the primary commits unreplicated, where "
-        "when_standby_silent says so, in time units; default 10s. Source: rpl_semi_sync_source_timeout.",
+        "on_standby_timeout says so, in time units; default 10s. Source: rpl_semi_sync_source_timeout.",
     )
     heartbeat: Duration = Field(
         default=written("1s"),
@@ -207,10 +207,10 @@ class DatabaseConfig(StrictModel):
     )
     standby: bool = Field(default=True, description="Whether there is a standby, on another rack; default true.")
     replicas: int = Field(default=0, ge=0, le=32, description="Read replicas (count); default 0.")
-    when_standby_silent: Literal["wait", "go-on-alone"] = Field(
-        default="go-on-alone",
+    on_standby_timeout: Literal["wait", "async"] = Field(
+        default="async",
         description="What the primary does when the standby does not answer: wait, or commit unreplicated and report it; default "
-        "go-on-alone. Source: semi-synchronous replication of MySQL, which the real service uses.",
+        "async. Source: semi-synchronous replication of MySQL, which the real service uses.",
     )
     allow_data_loss: bool = Field(
         default=False,

@@ -109,7 +109,7 @@ class Follower:
             storage.is_partial,
         )
         try:
-            reply = yield member.endpoint.ask(address, message, self._config.silent_after)
+            reply = yield member.endpoint.ask(address, message, self._config.standby_timeout)
             if not isinstance(reply, m.Followed) or self._is_over or not self._fence.admits(reply.epoch):
                 return False
             foreign = not storage.is_consistent and reply.epoch != self._copied_epoch
@@ -228,7 +228,7 @@ class Follower:
     def _copy_run(self, address: str, epoch: int, first: int, count: int) -> Generator[Any, Any, m.PagesCopied]:
         member = self._member
         message = m.CopyPages(member.database.name, member.name, epoch, first, count)
-        reply = yield member.endpoint.ask(address, message, self._config.silent_after)
+        reply = yield member.endpoint.ask(address, message, self._config.standby_timeout)
         if not isinstance(reply, m.PagesCopied):
             raise _CopyRefused
         yield from self._storage.pool.install(first, reply.images)

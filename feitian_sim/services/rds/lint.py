@@ -96,7 +96,7 @@ OPTION_RULES: tuple[Rule[LintContext], ...] = (
     Rule(RdsOltpLoad, "terminal_waits", lambda load, _: load.arrival is not None, "on an open load"),
     Rule(DatabaseConfig, "cores memory", lambda database, _: database.flavour is not None,
          "when flavour is set, which gives the size of the members"),
-    Rule(DatabaseConfig, "when_standby_silent allow_data_loss", lambda database, _: not database.standby,
+    Rule(DatabaseConfig, "on_standby_timeout allow_data_loss", lambda database, _: not database.standby,
          "while standby is false"),
 )
 # fmt: on

@@ -248,7 +248,7 @@ METRICS: tuple[Metric, ...] = (
         better="lower",
     ),
     Metric(
-        "rds.alone_ratio",
+        "rds.unreplicated_commits_ratio",
         "ratio",
         "Share of the commits after the warm-up that were acknowledged without replication to a standby "
         "(rds.commit_answered with is_alone).",

@@ -62,7 +62,7 @@ class Primary:
         self._open: dict[str, Transaction] = {}
         # By connection, the last transaction whose commit status was queried; it may no longer start.
         self._denied: dict[str, int] = {}
-        needs_standby = self._database.standby and self._database.when_standby_silent == "wait"
+        needs_standby = self._database.standby and self._database.on_standby_timeout == "wait"
         self.gate = CommitGate(is_alone=not needs_standby)
         self.gate.durable_lsn = self._storage.log.durable_lsn
         self._links: dict[str, _Link] = {}
@@ -236,7 +236,7 @@ class Primary:
     def _copy(self, call: IncomingCall) -> Steps:
         message: m.CopyPages = call.message
         storage = self._storage
-        storage.log.keep_for(message.member, self._sim.now + 10 * self._config.silent_after)
+        storage.log.keep_for(message.member, self._sim.now + 10 * self._config.standby_timeout)
         first_lsn = storage.applied_lsn
         images = yield from storage.pool.images(message.first, message.count)
         epochs = tuple(storage.log.epochs)
@@ -284,7 +284,7 @@ class Primary:
             self._member.endpoint.call(
                 link.address,
                 message,
-                max(self._config.silent_after, 3 * self._config.heartbeat),
+                max(self._config.standby_timeout, 3 * self._config.heartbeat),
                 partial(self._answered, link),
                 partial(self._lost, link),
             )
@@ -328,12 +328,12 @@ class Primary:
 
     def _watch_standby(self) -> None:
         """Set the timer for a commit that waits for the standby."""
-        if self._has_timer or self.gate.is_alone or self._database.when_standby_silent == "wait":
+        if self._has_timer or self.gate.is_alone or self._database.on_standby_timeout == "wait":
             return
         since_ns = self.gate.waiting_since_ns
         due_ns = self._sim.now if since_ns is None else since_ns
         self._has_timer = True
-        delay_ns = max(0, due_ns + self._config.silent_after - self._sim.now)
+        delay_ns = max(0, due_ns + self._config.standby_timeout - self._sim.now)
         self._member.instance.owner.call_later(delay_ns, self._look_at_standby)
 
     def _look_at_standby(self) -> None:
@@ -341,7 +341,7 @@ class Primary:
         since_ns = self.gate.waiting_since_ns
         if since_ns is None or not self._member.serves(self):
             return
-        if self._sim.now - since_ns < self._config.silent_after:
+        if self._sim.now - since_ns < self._config.standby_timeout:
             self._watch_standby()
             return
         self._in_sync = (self._member.name,)
@@ -380,6 +380,6 @@ class Primary:
             self._roll_back(transaction)
         log = self._storage.log
         yield from log.durable(log.last_lsn)
-        until_ns = self._sim.now + self._config.silent_after
+        until_ns = self._sim.now + self._config.standby_timeout
         while len(self._in_sync) > 1 and self.gate.standby_lsn < log.last_lsn and self._sim.now < until_ns:
             yield self._sim.timeout(self._config.heartbeat // 100)

@@ -18,7 +18,7 @@ from feitian_sim.workloads.paced_config import weight
 class DashboardHistoryRatios(StrictModel):
     """Relative frequencies of queries to Shennong."""
 
-    figure: float = weight("queries of a metric over time, each of shennong.analysis.figures in turn", 2)
+    figure: float = weight("queries of a metric over time, each of shennong.analysis.metrics in turn", 2)
     alarms: float = weight("queries of the firing alarms", 1)
 
 

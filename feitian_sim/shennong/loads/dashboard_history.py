@@ -28,7 +28,7 @@ class DashboardHistory:
     def setup(self, context: LoadContext) -> None:
         """See :class:`RunningLoad`."""
         cell = context.cell(ShennongCell)
-        self._figures = cell.config.analysis.figures
+        self._figures = cell.config.analysis.metrics
         # A finder ends all calls of its endpoint to a leader that has moved, so each has an endpoint of its own.
         self._analyses, self._monitors = (
             [

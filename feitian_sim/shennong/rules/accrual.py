@@ -34,7 +34,7 @@ class AccrualRule(Rule):
         ge=1,
         description="Intervals that must be known before a subject is scored (count); default 3. Source: own assumption.",
     )
-    least_deviation: Duration = Field(
+    min_std_deviation: Duration = Field(
         default=written("100ms"),
         gt=0,
         description="Minimum standard deviation of the intervals, in time units; default 100ms. Source: "
@@ -60,5 +60,5 @@ class _Suspicion:
         is_new = (before_ns > 0) & (seen.heard_ns > before_ns)
         past.add(np.where(is_new, (seen.heard_ns - before_ns) / SECOND, np.nan))
         silence_s = (seen.now_ns - seen.heard_ns) / SECOND
-        beyond = (silence_s - past.mean) / np.maximum(past.deviation, rule.least_deviation / SECOND)
+        beyond = (silence_s - past.mean) / np.maximum(past.deviation, rule.min_std_deviation / SECOND)
         return np.where(past.count >= rule.samples, normal_tail_logs(beyond) / -log(10.0), np.nan)

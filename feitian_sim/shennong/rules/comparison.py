@@ -31,8 +31,8 @@ class ComparisonRule(Rule):
     def noise_level(self) -> float:
         """The noise floor, in the unit of the metric. Raises ValueError for a value without that unit."""
         if self.noise is not None:
-            return quantity(self.noise, unit_of(self.figure), "noise")
-        return next((noise for end, noise in _NOISE.items() if self.figure.endswith(end)), 0.0)
+            return quantity(self.noise, unit_of(self.metric), "noise")
+        return next((noise for end, noise in _NOISE.items() if self.metric.endswith(end)), 0.0)
 
     @model_validator(mode="after")
     def _noise_has_a_unit(self) -> ComparisonRule:

@@ -57,7 +57,7 @@ class ExpectedRule(Rule):
     @property
     def figures(self) -> tuple[str, ...]:
         """The metric and its load."""
-        return self.figure, self.load
+        return self.metric, self.load
 
     def judge(self) -> Judge:
         """Evaluator that remembers only which subjects are peers."""

@@ -20,7 +20,7 @@ class RateRule(Rule):
     @property
     def unit(self) -> str:
         """Unit of the metric, per second."""
-        return _PER_SECOND.get(unit_of(self.figure), "")
+        return _PER_SECOND.get(unit_of(self.metric), "")
 
     def judge(self) -> Judge:
         """Evaluator that remembers the last sample of each subject."""

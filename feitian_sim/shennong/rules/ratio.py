@@ -27,7 +27,7 @@ class RatioRule(Rule):
     @property
     def figures(self) -> tuple[str, ...]:
         """The numerator and the denominator."""
-        return self.figure, self.over
+        return self.metric, self.over
 
     def judge(self) -> Judge:
         """Stateless evaluator."""

@@ -75,7 +75,7 @@ class RuleOptions(StrictModel):
         description="Name of the rule, in kebab-case; each rule has another.",
         examples=["slow-disk"],
     )
-    figure: str = Field(
+    metric: str = Field(
         description="The metric that it watches: one of the machine, of its disks or of its processes, or a gauge that "
         "processes export. `feitian list figures` shows them.",
         examples=["disk.latency_s"],
@@ -96,13 +96,14 @@ class RuleOptions(StrictModel):
         description="Hysteresis: an alarm that fires ends when the score is back at this value; in the unit of the "
         "score, default the limit. Source: set by the experiment.",
     )
-    held: Duration = Field(
+    for_: Duration = Field(
+        alias="for",
         default=written("0s"),
         ge=0,
         description="Time for which the condition must have held before the alarm fires, in time units; default 0s. "
         "Source: as `for` of Prometheus' alerting rules.",
     )
-    forget: Duration = Field(
+    stale_after: Duration = Field(
         default=written("5m"),
         gt=0,
         description="Time after which a subject without a score is no longer in the condition, in time units; default "
@@ -136,7 +137,7 @@ class RuleOptions(StrictModel):
         description="Share of a group's members that must be in the condition (ratio); default 0.5. Source: own "
         "assumption, a majority.",
     )
-    silences: tuple[str, ...] = Field(
+    inhibits: tuple[str, ...] = Field(
         default=(),
         description="Rules whose alarms for the same part, or for one within it, do not fire while this one fires; "
         "default none. Source: as inhibit_rules of Prometheus' Alertmanager.",
@@ -149,7 +150,7 @@ class RuleOptions(StrictModel):
         "same; default none: it is always in force. Source: set by the experiment.",
         examples=["fixed-limits"],
     )
-    means: tuple[str, ...] = Field(
+    detects: tuple[str, ...] = Field(
         default=(),
         description="Kinds of faults that the rule is meant to detect; default none. Source: set by the experiment.",
         examples=[["disk-slow"]],
@@ -158,7 +159,7 @@ class RuleOptions(StrictModel):
     @property
     def figures(self) -> tuple[str, ...]:
         """The metrics that it needs. All have the same subjects, or are of the subjects' machines."""
-        return (self.figure,)
+        return (self.metric,)
 
 
 class Rule(RuleOptions):

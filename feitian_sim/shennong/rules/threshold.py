@@ -15,7 +15,7 @@ class ThresholdRule(Rule):
     @property
     def unit(self) -> str:
         """Unit of the metric."""
-        return unit_of(self.figure)
+        return unit_of(self.metric)
 
     def judge(self) -> Judge:
         """Stateless evaluator."""

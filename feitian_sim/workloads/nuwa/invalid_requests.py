@@ -88,7 +88,7 @@ class NuwaTenant(Tenant):
             wrong("write a file and delete another version of it", "bad-version", ask, "multi", put_and_delete),
             wrong("create one file twice together", "exists", ask, "multi", (Create(missing), Create(missing))),
         )
-        limits = {"a file": self._cell.config.value_limit, "a message": self.context.kuafu.config.largest}
+        limits = {"a file": self._cell.config.value_limit, "a message": self.context.kuafu.config.max_message_size}
         for what, limit in limits.items():
             if limit <= _MOST_BYTES:
                 yield wrong(f"write more than {what} may have", "too-large", ask, "put", file, bytes(limit + 1))

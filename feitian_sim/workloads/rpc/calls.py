@@ -269,13 +269,13 @@ class RpcProcesses:
             config.deadline,
             partial(self._replied, target, asked.number, began_ns, ended),
             partial(self._failed, target, asked.number, began_ns, ended),
-            repeatable=config.repeatable,
+            repeatable=config.idempotent,
         )
 
     def tell_run(self, server: RpcServer, call: IncomingCall, held_bytes: int) -> None:
         """Trace for checkers: a request is being served, and this many bytes are unanswered at the server."""
         if self.sim.facts.wants(RpcRun):
-            self.sim.emit(RpcRun(self.name, call.message.number, server.address, self.config.repeatable))
+            self.sim.emit(RpcRun(self.name, call.message.number, server.address, self.config.idempotent))
         if self.sim.facts.wants(InboxFilled):
             most_bytes = self.kuafu.config.inbox
             self.sim.emit(InboxFilled(server.address, call.request.size_bytes, held_bytes, most_bytes))
@@ -335,7 +335,7 @@ class RpcProcesses:
         target = machines[(old.machine.index + 1) % len(machines)]
         self._servers.append(self._server(target, len(self._servers)))
         self.sim.emit(ServerMoved(self.name, old.machine.name, target.name))
-        old.leave(discovery.leave_after)
+        old.leave(discovery.grace_period)
         self.sim.call_later(discovery.move_every, self._move)
 
     # Counting

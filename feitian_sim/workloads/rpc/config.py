@@ -38,7 +38,7 @@ class Discovery(StrictModel):
         description="Interval at which the oldest server stops and another starts on the next machine. Default: "
         "servers do not move.",
     )
-    leave_after: Duration = Field(
+    grace_period: Duration = Field(
         default=written("1s"),
         description="Time for which a moving server still answers after it has withdrawn its name, in time units; "
         "default 1s. Source: longer than the notification takes; 0s shows the cost of ending at once.",
@@ -86,7 +86,7 @@ class RpcLoad(Load):
     deadline: Duration = Field(
         default=written("10s"), gt=0, description="Deadline of each call, in time units; default 10s. Source: chosen."
     )
-    repeatable: bool = Field(
+    idempotent: bool = Field(
         default=True,
         description="Whether a call may run twice; false: at most once, by request id; default true.",
     )

@@ -1,4 +1,4 @@
-"""Configuration of ``wrong-requests``."""
+"""Configuration of ``invalid-requests``."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from feitian_sim.workloads.paced_config import Load
 class WrongRequestsLoad(Load):
     """A tenant sends requests that a service must reject, and checks that they have had no effect."""
 
-    kind: Literal["wrong-requests"]
+    kind: Literal["invalid-requests"]
     #: A subsystem that declares ``invalid_requests``; ``scenario/load_kinds.py`` fills in the choices.
     service: str = Field(
         description="The service under test. A service of databases uses the first table of the first database that "

@@ -12,7 +12,7 @@ from feitian_sim.checking.liveness import Recoverable
 if TYPE_CHECKING:
     from feitian_sim.workloads.wrong_requests import facts as wrong_requests_facts
 
-_WRONG = ("wrong-requests",)
+_WRONG = ("invalid-requests",)
 
 
 class _Evacuation(Protocol):
@@ -23,7 +23,7 @@ class _Evacuation(Protocol):
 
 
 class WrongRequestsAreRefused(Invariant):
-    """TN1: checked against the tables of the load ``wrong-requests``."""
+    """TN1: checked against the tables of the load ``invalid-requests``."""
 
     id = "TN1"
     name = "tenants.invalid-requests-rejected"
@@ -46,7 +46,7 @@ class RefusalsLeaveNothing(Invariant):
     name = "tenants.rejections-have-no-effect"
     needs = _WRONG
     claim = "a rejected request changes nothing"
-    remedy = "the wrong-requests load must end within the run: give it fewer requests, or a shorter think"
+    remedy = "the invalid-requests load must end within the run: give it fewer requests, or a shorter think"
 
     def __init__(self) -> None:
         super().__init__()

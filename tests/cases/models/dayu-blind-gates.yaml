@@ -7,6 +7,6 @@ cluster: {racks: 4, machines_per_rack: 2}
 pangu: {dataset: {bytes: 4GiB}}
 dayu:
   releases: [{module: pangu, version: '1.1', role: pangu.chunkserver, errors: 100%}]
-  orders: [{kind: upgrade, at: 1m, versions: {pangu: '1.1'}}]
+  commands: [{kind: upgrade, at: 1m, versions: {pangu: '1.1'}}]
 load:
   - {kind: read, read_size: 64kB, clients: 1, think: 2s}

@@ -22,7 +22,7 @@ load:
   processes: 2
   arrival: {kind: poisson, rate: 2/s}
   name: load0
-nuwa: {longest_retry: 250000us}
+nuwa: {backoff_max: 250000us}
 faults:
 - kind: disk-hang
   at: 20s

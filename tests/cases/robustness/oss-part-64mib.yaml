@@ -1,5 +1,5 @@
 # Question: are uploads faster with parts of 64 MiB than of 8 MiB?
-# Right: an error that names kuafu.largest; with kuafu.largest: 128MiB the objects are written.
+# Right: an error that names kuafu.max_message_size; with kuafu.max_message_size: 128MiB the objects are written.
 name: oss
 seed: 1
 duration: 20s

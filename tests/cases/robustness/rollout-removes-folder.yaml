@@ -5,4 +5,4 @@ name: rollout-removes-folder
 duration: 60s
 cluster: {racks: 4, machines_per_rack: 2, machine: {cores: 8, disks: 1}, clients: {machines: 1}}
 pangu: {}
-dayu: {releases: [{module: pangu, version: '1.1'}], care: {canary: 1, canary_for: 5s, batch: 50%, soak: 2s}, orders: [{kind: upgrade, at: 5s, versions: {pangu: '1.1'}}]}
+dayu: {releases: [{module: pangu, version: '1.1'}], strategy: {canary: 1, canary_duration: 5s, batch: 50%, soak: 2s}, commands: [{kind: upgrade, at: 5s, versions: {pangu: '1.1'}}]}

@@ -11,7 +11,7 @@ from feitian_sim.fuxi.job.blacklist import Blacklist
 @pytest.fixture
 def blacklist() -> Blacklist:
     """Of a cell of eight machines, of which a task avoids two at most, from the first failure on."""
-    return Blacklist(BlacklistConfig(task_after=1, most=0.25), 8)
+    return Blacklist(BlacklistConfig(task_after=1, max_share=0.25), 8)
 
 
 def test_an_instance_does_not_run_again_where_it_failed(blacklist: Blacklist):

@@ -64,7 +64,7 @@ def test_f7_producers_that_starve_take_workers_from_who_streams_from_them() -> N
             task_plan("reduce", 4, after=(EdgePlan(0, stream=True),), time_ns=1000 * SECOND),
         ),
     )
-    world = FakeWorld(plan, machines=2, slots=2, config=JobConfig.model_validate({"stream_patience": "30s"}))
+    world = FakeWorld(plan, machines=2, slots=2, config=JobConfig.model_validate({"stream_timeout": "30s"}))
     world.start()
     world.run(until=lambda: sum(1 for order in world.begun if order.task == 1) == 4)
     # Reduces are on both machines; the maps of one of them are lost, and there is no slot for them.

@@ -158,7 +158,7 @@ def test_the_fail_over_of_a_service_master_interrupts_no_worker() -> None:
 def test_a_later_service_master_waits_only_so_long_for_a_machine_that_is_silent() -> None:
     """Then it begins with the workers of which others have told."""
     started = []
-    for within in ({"adopt_within": "4s"}, {}):
+    for within in ({"adopt_timeout": "4s"}, {}):
         bench = ServiceBench(services=within)
         bench.up()
         bench.server.kill()

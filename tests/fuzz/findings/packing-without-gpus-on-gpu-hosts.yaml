@@ -3,4 +3,4 @@
 name: fuzz
 duration: 1s
 cluster: {racks: 3, machines_per_rack: 1, machine: {gpus: 1}}
-load: [{kind: instance-packing, format: azure-vm, file: instances.csv, ask: 1.3}]
+load: [{kind: instance-packing, format: azure-vm, file: instances.csv, demand: 1.3}]

@@ -21,8 +21,8 @@ pangu:
 dayu:
   releases:
   - {module: pangu, version: '1.1', size: 4MiB, start: 100ms}
-  care: {canary_for: 1s, soak: 100ms}
-  orders:
+  strategy: {canary_duration: 1s, soak: 100ms}
+  commands:
   - kind: upgrade
     at: 300ms
     versions: {pangu: '1.1'}

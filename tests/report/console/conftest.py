@@ -59,7 +59,7 @@ def small(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The results folder of twelve servers under five faults. Its scenario lies beside it."""
     folder = tmp_path_factory.mktemp("small")
     (folder / "small.yaml").write_text(SMALL, encoding="utf-8")
-    return feitian_sim.run(folder / "small.yaml", output=folder, twin=False).directory
+    return feitian_sim.run(folder / "small.yaml", output=folder, baseline=False).directory
 
 
 @pytest.fixture
@@ -73,4 +73,4 @@ def coded(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The results folder of four stripes on eleven servers, two of which are lost at once."""
     folder = tmp_path_factory.mktemp("coded")
     (folder / "coded.yaml").write_text(CODED, encoding="utf-8")
-    return feitian_sim.run(folder / "coded.yaml", output=folder, twin=False).directory
+    return feitian_sim.run(folder / "coded.yaml", output=folder, baseline=False).directory

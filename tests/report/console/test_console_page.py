@@ -30,7 +30,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(scope="module")
 def day(browser: Any, tmp_path_factory: pytest.TempPathFactory) -> Results:
-    results = feitian_sim.run(SCENARIO, overrides=CUT, output=tmp_path_factory.mktemp("day"), twin=False)
+    results = feitian_sim.run(SCENARIO, overrides=CUT, output=tmp_path_factory.mktemp("day"), baseline=False)
     assert invoke(["explore", str(results.directory), "--no-open"]) == ExitCode.DONE
     return results
 

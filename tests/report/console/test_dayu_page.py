@@ -123,7 +123,9 @@ def test_an_answer_to_a_gate_that_is_gone_is_not_used_for_the_next(source: Sourc
 
 
 def test_a_version_without_a_way_back_says_so(source: Source):
-    text = TEXT.replace("'1.1'}]", "'1.1', way_back: false}]", 1).replace("care: {", "care: {on_alarm: pause, ")
+    text = TEXT.replace("'1.1'}]", "'1.1', can_roll_back: false}]", 1).replace(
+        "strategy: {", "strategy: {on_alarm: pause, "
+    )
     source.file.write_text(text, encoding="utf-8")
     client = client_of(source)
     offers = client.get("/run", headers=TOKEN).json["rollout"]["offers"]

@@ -92,7 +92,7 @@ def test_errors_while_releasing_are_the_requests_between_the_end_of_an_instance_
             "reload": f"{news_s}s",
             "retries": 0,
             "balance": "round-robin",
-            "health": {"refusals": False, "every": "30s"},
+            "health": {"mark_down_on_error": False, "every": "30s"},
         },
     )
     bench.run(11)

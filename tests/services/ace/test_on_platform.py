@@ -23,7 +23,7 @@ ace:
     - name: shop
       pages:
         home: {steps: [{kind: compute, time: 20ms}]}
-        buy: {steps: [{kind: compute, time: 20ms}], sends: true}
+        buy: {steps: [{kind: compute, time: 20ms}], side_effects: true}
       instances: 3
       versions: [{version: '1.0', start: 1s}]
 load:
@@ -32,14 +32,14 @@ load:
 UPGRADE = """\
 dayu:
   releases: [{module: ace, version: '1.1', size: 1MiB}]
-  care: {canary: 1, canary_for: 1s, soak: 1s}
-  orders: [{kind: upgrade, at: 15s, versions: {ace: '1.1'}}]
+  strategy: {canary: 1, canary_duration: 1s, soak: 1s}
+  commands: [{kind: upgrade, at: 15s, versions: {ace: '1.1'}}]
 """
 ALARM = """\
 shennong:
   inspect: 5s
   period: 5s
-  rules: [{name: pages-fail, kind: threshold, figure: ace.errors_ratio, above: 10%, held: 10s}]
+  rules: [{name: pages-fail, kind: threshold, metric: ace.errors_ratio, above: 10%, for: 10s}]
 """
 
 

@@ -12,7 +12,7 @@ from feitian_sim.services.ace.config import HealthConfig
 from feitian_sim.services.ace.router.health import Health
 
 #: A router that learns nothing of its instances.
-BLIND = {"refusals": False, "every": "1h"}
+BLIND = {"mark_down_on_error": False, "every": "1h"}
 FAST = {"start": "1s", "version": "1.0"}
 
 
@@ -45,7 +45,7 @@ def test_an_instance_that_refuses_gets_nothing_until_it_has_passed_its_checks():
     health.checked(True)
     assert health.refused()
     assert [health.checked(True), health.checked(True)] == [False, True]
-    assert not Health(HealthConfig(refusals=False)).refused()
+    assert not Health(HealthConfig(mark_down_on_error=False)).refused()
 
 
 @pytest.mark.parametrize("balance", ["least-outstanding", "round-robin"])
@@ -78,7 +78,7 @@ def test_a_visitor_with_affinity_stays_with_an_instance_until_it_is_gone():
 def test_a_page_is_asked_for_again_when_its_instance_dies_but_not_one_that_writes():
     one = bench(instances=2, pages={
         "read": {"steps": [{"kind": "compute", "time": "2s"}]},
-        "write": {"steps": [{"kind": "compute", "time": "2s"}], "sends": True},
+        "write": {"steps": [{"kind": "compute", "time": "2s"}], "side_effects": True},
     })  # fmt: skip
     browser = one.browser()
     ended: dict[str, str] = {}

@@ -66,7 +66,7 @@ def responses(per_s: float, until_s: float, **application) -> float:
         **application,
     )
     config = {"kind": "web", "application": "app", "visit": 1, "arrival": {"kind": "poisson", "rate": f"{per_s}/s"}}
-    (load,) = set_up(bench.context, [WebLoad.model_validate({**config, "patience": "1h", "start": "8s"})])
+    (load,) = set_up(bench.context, [WebLoad.model_validate({**config, "timeout": "1h", "start": "8s"})])
     load.start()
     bench.run(until_s)
     took = [one["time_s"] - one["start_s"] for one in bench.facts("ace.page") if one["start_s"] > 40]
@@ -99,7 +99,7 @@ def test_instances_that_start_for_each_waiting_request_keep_it_as_long_as_publis
             "tolerance": 0,
             "cool_down_out": "0s",
             "cool_down_in": "0s",
-            "at_once": True,
+            "immediate": True,
         },
         rollout={"soak": "0s", "drain": "0s", "healthy_within": "10h"},
         routing=PATIENT,

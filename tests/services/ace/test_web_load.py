@@ -45,7 +45,7 @@ def test_days_repeat_with_a_mean_of_one():
 
 
 def test_a_crowd_comes_on_top_of_the_day():
-    crowd = CrowdConfig.model_validate({"at": "10s", "factor": 5, "rise": "2s", "lasts": "4s"})
+    crowd = CrowdConfig.model_validate({"at": "10s", "factor": 5, "rise": "2s", "duration": "4s"})
     curve = RateCurve(with_crowds([(0, 0.5)], [crowd]))
     assert [curve.factor(time_s * SECOND) for time_s in (9, 11, 12, 16, 17, 18, 30)] == [
         0.5,
@@ -83,7 +83,7 @@ def test_the_same_visits_come_whatever_the_application_does():
         bench.run(30)
         return sorted((page["start_s"], page["op"]) for page in bench.facts("ace.page"))[:300]
 
-    assert begun() == begun(slower=4)
+    assert begun() == begun(slowdown=4)
 
 
 def test_a_page_that_the_application_does_not_have():

@@ -27,7 +27,7 @@ def test_a_program_that_is_not_there_is_refused_before_the_run():
     ("ecs", "metric"),
     [
         ("quota: {instances: 1}", "ecs.over_quota_count"),
-        ("hosts: {count: 1, oversubscription: 1, resources: {cpu: 2, memory: 8GiB}}", "ecs.refused_count"),
+        ("hosts: {count: 1, oversubscription: 1, resources: {cpu: 2, memory: 8GiB}}", "ecs.rejected_count"),
     ],
 )
 def test_a_client_that_is_refused_is_counted_and_asks_again_once_a_second(ecs: str, metric: str):

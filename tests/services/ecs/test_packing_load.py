@@ -47,19 +47,19 @@ def packed(folder: Path, content: str, machines: int = 1, seed: int = 1, **optio
 def test_an_instance_leaves_room_for_later_ones_at_the_end_of_its_lifetime(tmp_path: Path) -> None:
     """Of four machines of three cores the last finds the place of the first; the one that stays keeps its own."""
     metrics = packed(tmp_path, AZURE, machines=2)
-    assert (metrics["placed_count"], metrics["refused_count"]) == (3, 1)
+    assert (metrics["placed_count"], metrics["rejected_count"]) == (3, 1)
     assert metrics["cpu_ratio"] == 6 / 8
 
 
 def test_oversubscribed_hosts_bear_more(tmp_path: Path) -> None:
     """Twice the processors: nothing is refused on half of the hosts."""
-    assert packed(tmp_path, AZURE, oversubscription=2.5)["refused_count"] == 0
+    assert packed(tmp_path, AZURE, oversubscription=2.5)["rejected_count"] == 0
 
 
 def test_nothing_leaves_while_requests_come_until_enough_was_asked_for(tmp_path: Path) -> None:
     """A host of 4 cores bears one of 3; six requests of 3 cores ask for 90 % of 20 cores."""
-    metrics = packed(tmp_path, AZURE, machines=5, ask="90%", order="shuffled")
-    assert (metrics["placed_count"], metrics["refused_count"]) == (5, 1)
+    metrics = packed(tmp_path, AZURE, machines=5, demand="90%", order="shuffled")
+    assert (metrics["placed_count"], metrics["rejected_count"]) == (5, 1)
     # The core that is left on each host is of no use for the next request.
     assert metrics["stranded_cpu_ratio"] == 5 / 20
 
@@ -67,20 +67,20 @@ def test_nothing_leaves_while_requests_come_until_enough_was_asked_for(tmp_path:
 def test_anti_affinity_of_the_trace_holds(tmp_path: Path) -> None:
     """One instance of an application on each host."""
     metrics = packed(tmp_path, DLRM, machines=2, format="alibaba-dlrm")
-    assert (metrics["placed_count"], metrics["refused_count"], metrics["used_hosts_count"]) == (2, 1, 2)
+    assert (metrics["placed_count"], metrics["rejected_count"], metrics["used_hosts_count"]) == (2, 1, 2)
 
 
 def test_policies_are_compared_under_the_same_requests(tmp_path: Path) -> None:
     """What is drawn depends on the seed alone."""
     mixed = AZURE + "vm4,300,b4,1,1,100,100,0\n"
-    found = [packed(tmp_path, mixed, 9, ask=2, policy=policy) for policy in ("best-fit", "random", "worst-fit")]
-    asked = [metrics["placed_count"] + metrics["refused_count"] for metrics in found]
+    found = [packed(tmp_path, mixed, 9, demand=2, policy=policy) for policy in ("best-fit", "random", "worst-fit")]
+    asked = [metrics["placed_count"] + metrics["rejected_count"] for metrics in found]
     assert asked == [asked[0]] * 3
 
 
 @pytest.mark.parametrize(
     ("options", "words"),
-    [({"order": "shuffled"}, "shuffled needs ask"), ({"policy": "bestfit"}, "did you mean 'best-fit'")],
+    [({"order": "shuffled"}, "shuffled needs demand"), ({"policy": "bestfit"}, "did you mean 'best-fit'")],
 )
 def test_options_that_make_no_sense_are_refused(options: dict[str, Any], words: str) -> None:
     """With the remedy."""
@@ -93,7 +93,7 @@ name: own
 duration: 1s
 cluster: {racks: 1, machines_per_rack: 3, machine: {cores: 4}}
 load:
-  - {kind: instance-packing, format: azure-vm, file: trace.csv, ask: 50%, policy: POLICY}
+  - {kind: instance-packing, format: azure-vm, file: trace.csv, demand: 50%, policy: POLICY}
 """
 OWN = """\
 from feitian_sim.services.ecs.placement import HostPolicy

@@ -23,14 +23,14 @@ load: [{kind: odps-queries, clients: CLIENTS, think: 1s, stop: 80s, queries: {co
 UPGRADE = """\
 dayu:
   releases: [{module: odps, version: '1.1', size: 1MiB}]
-  care: {canary: 1, canary_for: 1s, soak: 1s}
-  orders: [{kind: upgrade, at: 20s, versions: {odps: '1.1'}}]
+  strategy: {canary: 1, canary_duration: 1s, soak: 1s}
+  commands: [{kind: upgrade, at: 20s, versions: {odps: '1.1'}}]
 """
 ALARM = """\
 shennong:
   inspect: 5s
   period: 5s
-  rules: [{name: queries-wait, kind: threshold, figure: odps.queries_waiting_count, above: 2, held: 10s}]
+  rules: [{name: queries-wait, kind: threshold, metric: odps.queries_waiting_count, above: 2, for: 10s}]
 """
 
 
@@ -40,7 +40,7 @@ def test_no_statement_fails_while_masters_get_another_version():
     assert platform.facts is not None
     installed = platform.facts.columns("dayu.installed")
     assert installed["role"].tolist().count("odps.master") == 3
-    assert ran.metrics["odps.failed_statements"] == 0
+    assert ran.metrics["odps.statements_failed_count"] == 0
     statements = platform.facts.columns("odps.statement")
     assert statements["time_s"].max() > installed["time_s"].max(), "queries go on after it"
 

@@ -305,7 +305,7 @@ def test_splits_and_merges_lose_and_double_no_row(seed):
 
 def test_deleted_rows_leave_nothing_behind():
     """The last compaction drops rows and deletions, and their space comes back."""
-    bench = TableBench(remember="1ms")
+    bench = TableBench(dedup_window="1ms")
     served = bench.load()
     used = used_bytes(bench)
     served.write_all([put(number, a="x" * 50) for number in range(1000)])
@@ -500,7 +500,7 @@ def test_amplification_is_that_of_the_policy():
 
 def test_a_split_copies_nothing():
     """The halves take their parent's files as they are, and read of them at most an index."""
-    bench = TableBench(remember="1ms")
+    bench = TableBench(dedup_window="1ms")
     served = bench.load()
     served.write_all([put(number, a="x" * 50) for number in range(3000)])
     served.settle()
@@ -517,7 +517,7 @@ def test_a_split_copies_nothing():
 
 def test_a_log_of_few_rows_is_cut_too():
     """Rows that are written again and again fill the log, and not the memory. So does what is known of requests."""
-    bench = TableBench(remember="1ms")
+    bench = TableBench(dedup_window="1ms")
     served = bench.load()
     for _ in range(20):
         served.write_all([put(number % 3, a="x" * 50) for number in range(100)])

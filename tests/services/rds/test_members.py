@@ -83,7 +83,7 @@ def silence_standby(bench: RdsBench) -> None:
 
 
 def test_a_primary_waits_for_a_silent_standby_if_it_has_to():
-    bench = RdsBench(when_standby_silent="wait")
+    bench = RdsBench(on_standby_timeout="wait")
     client = bench.client()
     bench.do(client.transaction(put(1, 1)))
     silence_standby(bench)
@@ -97,7 +97,7 @@ def test_a_primary_waits_for_a_silent_standby_if_it_has_to():
 
 
 def test_a_primary_goes_on_alone_and_says_so_and_the_standby_catches_up():
-    bench = RdsBench(replication={"silent_after": "4s"})
+    bench = RdsBench(replication={"standby_timeout": "4s"})
     client = bench.client()
     silence_standby(bench)
     began_ns = bench.sim.now
@@ -116,7 +116,7 @@ def test_a_primary_goes_on_alone_and_says_so_and_the_standby_catches_up():
 
 def test_a_standby_that_lacks_commits_does_not_take_over_unless_it_may():
     for may in (False, True):
-        bench = RdsBench(replication={"silent_after": "2s"}, allow_data_loss=may)
+        bench = RdsBench(replication={"standby_timeout": "2s"}, allow_data_loss=may)
         client = bench.client()
         bench.do(client.transaction(put(1, 1)))
         silence_standby(bench)
@@ -134,7 +134,7 @@ def test_a_standby_that_lacks_commits_does_not_take_over_unless_it_may():
 
 
 def test_a_standby_that_is_too_far_behind_is_copied_from_nothing():
-    bench = RdsBench(replication={"silent_after": "1s"}, storage={"keep_redo": "0B", "log": "64KiB", "buffer": "1MiB"})
+    bench = RdsBench(replication={"standby_timeout": "1s"}, storage={"keep_redo": "0B", "log": "64KiB", "buffer": "1MiB"})
     client = bench.client()
     silence_standby(bench)
     for low in range(0, 1000, 50):
@@ -148,7 +148,7 @@ def test_a_standby_that_is_too_far_behind_is_copied_from_nothing():
 
 def test_a_standby_catches_up_with_more_redo_than_its_log_has_room_for():
     storage = {"keep_redo": "1MiB", "log": "64KiB", "buffer": "1MiB"}
-    bench = RdsBench(replication={"silent_after": "1s"}, storage=storage)
+    bench = RdsBench(replication={"standby_timeout": "1s"}, storage=storage)
     client = bench.client()
     silence_standby(bench)
     for low in range(0, 500, 50):
@@ -283,9 +283,9 @@ def test_the_total_of_a_bank_is_constant_whatever_crashes(seed):
         seed=seed,
         dataset={"kind": "bank"},
         replicas=seed % 2,
-        when_standby_silent=draw.choice(("wait", "go-on-alone")),
+        on_standby_timeout=draw.choice(("wait", "async")),
         storage={"log": "64KiB", "buffer": "1MiB", "checkpoint_every": "3s", "keep_redo": draw.choice(("0B", "1MiB"))},
-        replication={"session": "3s", "silent_after": "2s", "retry": "100ms"},
+        replication={"session": "3s", "standby_timeout": "2s", "retry": "100ms"},
     )
     # Some beside the members, with which they may be cut off.
     clients = [bench.client(machine) for machine in ("r0/m0", "r1/m0", "r4/m1", "r4/m2")]

@@ -80,12 +80,12 @@ def test_metrics_tell_a_fail_over_part_by_part_and_the_longest_pause():
     assert found["rds.lost_transactions_count"] == 0
     assert found["rds.retries_count"] > 0
     assert 0 <= found["rds.replica_lag_s.max"] < 2
-    assert found["rds.alone_ratio"] > 0
+    assert found["rds.unreplicated_commits_ratio"] > 0
     assert 0 < found["rds.commit_latency_s.p50"] < 0.005
 
 
 def test_transactions_that_an_allowed_take_over_has_lost_are_counted():
-    bench = RdsBench(replication={"silent_after": "1s", "session": "3s"}, allow_data_loss=True)
+    bench = RdsBench(replication={"standby_timeout": "1s", "session": "3s"}, allow_data_loss=True)
     client = bench.client()
     bench.crash("db-2")
     for number in range(7):

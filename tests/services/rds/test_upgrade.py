@@ -22,8 +22,8 @@ rds: {databases: [{name: bank, dataset: {kind: bank}}]}
 load: [{kind: rds-bank, database: bank, clients: 2, operations: 100000, think: 100ms}]
 dayu:
   releases: [{module: rds, version: '1.1', size: 1MiB}]
-  care: {canary: 1, canary_for: 1s, soak: 1s}
-  orders: [{kind: upgrade, at: 15s, versions: {rds: '1.1'}}]
+  strategy: {canary: 1, canary_duration: 1s, soak: 1s}
+  commands: [{kind: upgrade, at: 15s, versions: {rds: '1.1'}}]
 """
 
 
@@ -44,7 +44,7 @@ def test_a_standby_is_upgraded_before_its_primary_which_hands_over_in_no_time():
 
 
 def test_a_primary_that_has_handed_over_stays_stopped_until_its_agent_begins_anew():
-    operator = "load: [{kind: maintenance, role: rds.agent, start: 15s, stop: 30s, think: 1s, lasts: 2s}]\n"
+    operator = "load: [{kind: maintenance, role: rds.agent, start: 15s, stop: 30s, think: 1s, duration: 2s}]\n"
     platform = build(load_text(TEXT.partition("load:")[0] + operator))
     stopped, recovered = [], []
     platform.sim.facts.subscribe(PrimaryStopped, lambda now_ns, fact: stopped.append((fact.member, now_ns)))

@@ -57,7 +57,7 @@ class CrowdConfig(StrictModel):
         gt=0,
         description="Ramp-up time to the peak, and ramp-down time; default 30s. Source: own assumption.",
     )
-    lasts: Duration = Field(
+    duration: Duration = Field(
         default=written("5m"), description="Time at the peak, in time units; default 5m. Source: own assumption."
     )
 
@@ -97,7 +97,7 @@ class WebLoad(Load):
     popularity: Popularity = Field(
         default=written("zipf"), description="Which item: zipf (default), uniform, or {kind: zipf, exponent: 0.8}."
     )
-    patience: Duration = Field(
+    timeout: Duration = Field(
         default=written("30s"),
         gt=0,
         description="Timeout of a user's page request, in time units; default 30s. Source: own assumption.",

@@ -63,7 +63,7 @@ def with_crowds(points: Points, crowds: Sequence[CrowdConfig]) -> list[tuple[int
     usual = RateCurve(points)
     curves = []
     for crowd in crowds:
-        corners = (crowd.at, crowd.at + crowd.rise, crowd.at + crowd.rise + crowd.lasts)
+        corners = (crowd.at, crowd.at + crowd.rise, crowd.at + crowd.rise + crowd.duration)
         heights = (0.0, crowd.factor - 1, crowd.factor - 1, 0.0)
         curves.append(RateCurve(tuple(zip((*corners, corners[-1] + crowd.rise), heights, strict=True))))
     times = sorted({*usual._times, *[time_ns for curve in curves for time_ns in curve._times]})

@@ -59,7 +59,7 @@ class WebVisitors:
         self._draws: Stream = context.stream(self.name, "arrivals", "visit")
         self._arrivals: Stream = context.stream(self.name, "arrivals", "arrival")
         self._browsers = [
-            cell.browser(endpoint, config.application, config.patience, name=f"{self.name}-{number}", load=self.name)
+            cell.browser(endpoint, config.application, config.timeout, name=f"{self.name}-{number}", load=self.name)
             for number, endpoint in enumerate(context.endpoints(self.name, config.processes, _USER))
         ]
         until_ns = config.stop or context.duration_ns or YEAR

@@ -31,7 +31,7 @@ class Health:
 
     def refused(self) -> bool:
         """Record that the instance rejected a request; returns whether the state changed."""
-        if not self._config.refusals or not self.is_healthy:
+        if not self._config.mark_down_on_error or not self.is_healthy:
             return False
         self._turn(False)
         return True

@@ -104,7 +104,7 @@ class Pool:
         self._cores = cores
         self._changed = changed
         self._serves = serves
-        self._at_once = config.scale is not None and config.scale.at_once
+        self._at_once = config.scale is not None and config.scale.immediate
         self._writing = config.writing
         self._targets: dict[str, Target] = {}
         self._turn = 0

@@ -38,7 +38,7 @@ class PreCopy:
     def run(self) -> Steps:
         """Send the memory, and pause the instance for the rest. Raises :class:`MigrationFailed`."""
         guest, config = self._guest, self._config
-        most_bytes = config.most_sent * guest.memory.size_bytes
+        most_bytes = config.max_transfer_ratio * guest.memory.size_bytes
         guest.memory.copied()
         left_bytes = guest.memory.size_bytes
         while True:

@@ -87,12 +87,12 @@ class InstancePacking:
         needs = Counter(map(need_of, self._requests))
         # Requests without GPUs would never add up to a share of the hosts' GPUs.
         row = GPU if hosts.capacity[GPU].any() and any(need.gpu_thousandths for need in needs) else CPU
-        if config.ask is not None and row == CPU and not any(need.millicores for need in needs):
+        if config.demand is not None and row == CPU and not any(need.millicores for need in needs):
             raise ScenarioError(f"load {self.name}: no request of {config.file} needs a vCPU, so ask is never reached")
         whole = max(1, int(hosts.capacity[row].sum()))
         self._placer.expect(needs)
         requests = iter(self._requests)
-        if config.ask is not None:
+        if config.demand is not None:
             requests = _endless(self._requests, self._draws, is_shuffled=config.order == "shuffled")
         asked = tenths = 0
         for request in requests:
@@ -102,7 +102,7 @@ class InstancePacking:
             if 10 * asked >= (tenths + 1) * whole:
                 tenths = 10 * asked // whole
                 self._tell(10 * tenths)
-            if config.ask is not None and asked >= config.ask * whole:
+            if config.demand is not None and asked >= config.demand * whole:
                 break
         self._tell(100 * asked // whole, is_end=True)
         self._sim.emit(LoadComplete(self.name))
@@ -124,7 +124,7 @@ class InstancePacking:
         self._used += not self._instances[found.host]
         self._instances[found.host] += 1
         self._most_used = max(self._most_used, self._used)
-        if self.config.ask is None and request.lifetime_ns is not None:
+        if self.config.demand is None and request.lifetime_ns is not None:
             heappush(leaving, (request.arrive_ns + request.lifetime_ns, self.placed, found))
 
     def _tell(self, asked_percent: int, *, is_end: bool = False) -> None:

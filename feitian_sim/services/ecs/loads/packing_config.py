@@ -26,7 +26,7 @@ class PackingLoad(Load):
     """Placement decisions alone: a trace's requests for instances on hosts, at one instant.
 
     Either instances come and go in the order of the trace's clock, or none leaves and requests arrive until they reach a
-    share of the capacity (``ask``).
+    share of the capacity (``demand``).
     """
 
     kind: Literal["instance-packing"]
@@ -62,9 +62,9 @@ class PackingLoad(Load):
     )
     order: Literal["arrival", "shuffled"] = Field(
         default="arrival",
-        description="Order of the trace's requests: by arrival, or in random order, which needs ask; default arrival.",
+        description="Order of the trace's requests: by arrival, or in random order, which needs demand; default arrival.",
     )
-    ask: Multiple | None = Field(
+    demand: Multiple | None = Field(
         default=None,
         gt=0,
         description="Requests arrive until they total this share of the hosts' GPUs, or of their vCPUs "
@@ -82,8 +82,8 @@ class PackingLoad(Load):
 
     @model_validator(mode="after")
     def _order_can_be_kept(self) -> PackingLoad:
-        if self.order == "shuffled" and self.ask is None:
-            raise ValueError("order: shuffled needs ask: without it instances come and go at their times")
+        if self.order == "shuffled" and self.demand is None:
+            raise ValueError("order: shuffled needs demand: without it instances come and go at their times")
         return self
 
     def data_files(self) -> list[DataFile]:

@@ -511,7 +511,7 @@ class Controller:
             self._house_the_homeless()
             then()
         else:
-            self._move_next(host, self._sim.now + self.config.hosts.vacate_within, then)
+            self._move_next(host, self._sim.now + self.config.hosts.evacuation_timeout, then)
 
     def _move_next(self, host: Host, until_ns: int, then: Callable[[], object]) -> None:
         """Move the instances one after the other, so that each has the whole network."""

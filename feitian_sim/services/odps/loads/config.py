@@ -23,8 +23,8 @@ class OdpsQueriesLoad(PacedLoad):
     )
     queries: Mapping[str, str] = Field(default_factory=dict, description="Statements by name, instead of file.")
     only: tuple[str, ...] = Field(default=(), description="Names of the statements of file that run; default: all.")
-    order: Literal["in-turn", "random"] = Field(
-        default="in-turn", description="Whether statements run in turn or are drawn; default in-turn."
+    order: Literal["round-robin", "random"] = Field(
+        default="round-robin", description="Whether statements run in turn or are drawn; default round-robin."
     )
     answers: bool | None = Field(
         default=None,

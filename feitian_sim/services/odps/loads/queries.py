@@ -114,7 +114,7 @@ class QueryClients:
         return self._pace.check()
 
     def _begin(self, worker: int, ended: Ended) -> None:
-        if self.config.order == "in-turn":
+        if self.config.order == "round-robin":
             number, self._number = self._number, self._number + 1
         else:
             number = self._draws.integer(len(self._statements))

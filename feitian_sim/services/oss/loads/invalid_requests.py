@@ -114,7 +114,7 @@ class OssTenant(Tenant):
             errors.INVALID_PART: {"complete with another part": m.CompleteUpload(*upload, ((1, etag_of(_WRONG)),))},
             errors.INVALID_PART_ORDER: {"complete in the wrong order": m.CompleteUpload(*upload, (second, first))},
         }
-        if self._cell.config.smallest_part > _SIZE_BYTES:
+        if self._cell.config.min_part_size > _SIZE_BYTES:
             table[errors.ENTITY_TOO_SMALL] = {"complete with a small part": m.CompleteUpload(*upload, (first, second))}
         for expected, messages in table.items():
             yield from (wrong(name, expected, self._client.ask, message) for name, message in messages.items())
@@ -126,7 +126,7 @@ class OssTenant(Tenant):
         """The write and the deletion must not both succeed."""
         bucket = yield from self._new_bucket()
         deletion = self.sim.process(error_of(self._client.delete_bucket(bucket)))
-        yield self.sim.timeout(self._cell.config.remember_buckets // 2)
+        yield self.sim.timeout(self._cell.config.bucket_cache_ttl // 2)
         yield from self._client.put(bucket, _THERE, _WRONG)
         if (yield deletion) is not None:
             raise OssError(OVERTAKEN)

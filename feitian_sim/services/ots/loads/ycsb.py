@@ -66,7 +66,7 @@ class YcsbClients:
         self._ends = tuple(accumulate(share for share in of.proportions.values() if share))
         self._fields = field_names(of.fieldcount)
         # A batch of the initial records is one write, and one record of a log, which travels in one message.
-        chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.largest
+        chunk_bytes, message_bytes = context.cell(PanguCell).chunk_size_bytes, context.kuafu.max_message_size
         batch_bytes = min(MOST_BYTES_WRITTEN, chunk_bytes // 4, message_bytes) - _FILL_HEADER_BYTES
         row_bytes = record_bytes(table_prefix(config.table), of.fieldcount, of.fieldlength)
         self._batch_rows = max(1, min(_FILL_ROWS, batch_bytes // row_bytes))

@@ -54,7 +54,7 @@ class TableProgram:
         config = self._config
         log = PartitionLog(context.sim, context.pangu(), context.owner, context.folder, context.token)
         blocks = BlockReader(context, self._initial, config.cache, self._costs.block)
-        done = DoneRequests(config.remember)
+        done = DoneRequests(config.dedup_window)
         values = yield from log.open()
         is_new = values is None
         if values is not None:

@@ -90,7 +90,7 @@ class BankClients:
                 op = "read-replica"
             source, other = choice.integer(self._accounts), choice.integer(self._accounts - 1)
             other += other >= source
-            amount = 1 + choice.integer(config.most)
+            amount = 1 + choice.integer(config.max_amount)
             argument = f"{source}>{other}:{amount}" if op == "transfer" else ""
             if self._sim.facts.wants(Invoked):
                 self._sim.emit(Invoked("rds", self.name, name, number, config.database, op, argument))

@@ -76,7 +76,7 @@ class RdsBankLoad(Load):
     read: float = weight("reads of all accounts", 1)
     transfer: float = weight("transfers", 1)
     read_replica: float = weight("reads of all accounts from a replica")
-    most: int = Field(
+    max_amount: int = Field(
         default=5, ge=1, description="Maximum amount of a transfer (no unit); default 5. Source: Jepsen's tests/bank.clj."
     )
 
